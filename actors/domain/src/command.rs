@@ -34,16 +34,20 @@ mod expire_holds;
 mod extend_hold;
 mod finish_season;
 mod give_ticket;
+mod hold_house_seats;
+mod import;
 mod join_group;
 mod join_room;
 mod join_waitlist;
 mod join_with_names;
 mod lease_seats;
 mod leave_room;
+mod leave_test_mode;
 mod make_deal;
 mod move_room;
 mod note_dispute;
 mod note_reading;
+mod note_reversal;
 mod note_share;
 mod offer_ticket;
 mod open_room;
@@ -218,8 +222,11 @@ commands! {
     100 RefundAmount      "refund_amount"    Operator Neither Remembered Other    3;
     101 VoidTickets       "void_tickets"     Operator Frees   Remembered Other    3;
     102 SettleDebts       "settle_debts"     Operator Neither Remembered Other    3;
+    103 NoteReversal      "note_reversal"    Operator Neither Remembered Other    3;
+    104 HoldHouseSeats    "hold_house_seats" Operator Neither Remembered Other    3;
     105 SetSchedule       "set_schedule"     Leader   Neither Repeated   Other    3;
     106 NoteDispute       "note_dispute"     Leader   Neither Repeated   Other    3;
+    107 LeaveTestMode     "leave_test_mode"  Operator Frees   Remembered Other    3;
     110 AddCodes          "add_codes"        Operator Neither Remembered Other    3;
     111 RemoveCodes       "remove_codes"     Operator Neither Remembered Other    3;
     112 SetRoomOptions    "set_room_options" Operator Neither Remembered Other    3;
@@ -233,6 +240,7 @@ commands! {
     121 SetDefaultEmail   "set_default_email" Leader  Neither Repeated   Other    3;
     122 RecordAttempts    "record_attempts"  Leader   Neither Repeated   Other    3;
     123 ResolveMessages   "resolve_messages" Operator Neither Remembered Other    3;
+    130 Import            "import"           Operator Frees   Repeated   Other    3;
 }
 
 impl CommandKind {

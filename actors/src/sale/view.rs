@@ -5,6 +5,7 @@ use domain::Purpose;
 use domain::Sale;
 use domain::SaleImage;
 use domain::SectionPlanes;
+use domain::after_sale::EventStatus;
 use domain::hold::Hold;
 use domain::ids::{ChannelId, Revision};
 use domain::order::Order;
@@ -81,6 +82,8 @@ pub struct Remarks {
     pub purposes: Vec<Purpose>,
     /// All blocked seats, those without a purpose included.
     pub blocked: u32,
+    pub is_cancelled: bool,
+    pub has_waiting_room: bool,
 }
 
 /// Where and why a sale froze.
@@ -163,8 +166,10 @@ impl Remarks {
     pub(super) fn of(sale: &Sale) -> Remarks {
         Remarks {
             note: sale.note().to_owned(),
-            purposes: sale.purposes().to_vec(),
+            purposes: sale.blocked_by_purpose(),
             blocked: sale.counts().blocked,
+            is_cancelled: sale.desk().fate == EventStatus::Cancelled,
+            has_waiting_room: sale.room().is_some(),
         }
     }
 }

@@ -92,7 +92,9 @@ impl Admin {
             self.note_reading(event_id, Reading::Order).await?;
         }
         let map = self.seat_names(&self.replica(event_id)?).await?;
-        Ok(whole.json(event_id, &map, None))
+        let mut case = whole.json(event_id, &map, None);
+        case["reversals"] = whole.reversals(&map);
+        Ok(case)
     }
 
     pub async fn unusual(&self, event_id: u64) -> Answer<Value> {

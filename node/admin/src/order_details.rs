@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::after_sale::{Case, Creditor};
-use domain::ids::OrderId;
+use domain::ids::{OrderId, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::sale::Priced;
@@ -11,12 +11,15 @@ use domain::vault::Envelope;
 use domain::{Sale, Ticket};
 use onsale_api::prices::price_message;
 use onsale_api::text::id_text;
+use onsale_api::timestamp;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::seat_names::ticket_place;
+use onsale_engine::seat_names::{place_name, ticket_place};
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::kit::Listed;
 use tickets::{EventKey, TicketId};
+
+use crate::notifications::reversals::reason_name;
 
 pub struct WholeOrder {
     pub order: Order,
@@ -91,6 +94,23 @@ impl WholeOrder {
             ticket.listed.holder = sight.open(ticket.holder.as_ref())?.name;
         }
         Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
+    }
+
+    /// Lists what left the order, with the notes that only staff may read.
+    pub(crate) fn reversals(&self, map: &SeatMap) -> Value {
+        let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
+        let rows = reversals.map(|reversal| {
+            let seats = reversal.seats.iter();
+            let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
+            json!({
+                "at": timestamp::show(reversal.at_ms as i64),
+                "reason": reason_name(reversal.reason),
+                "note": reversal.note,
+                "places": places.collect::<Value>(),
+                "amount": reversal.amount(),
+            })
+        });
+        rows.collect()
     }
 
     /// Writes the order without the buyer's addresses. With a key it has the codes that are the buyer's.

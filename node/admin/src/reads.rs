@@ -139,6 +139,8 @@ impl Admin {
             applied_index: summary.applied_index,
             digest: format!("{:016x}", summary.digest),
             frozen: summary.frozen.as_ref().map(frost),
+            cancelled: remarks.is_cancelled,
+            has_waiting_room: remarks.has_waiting_room,
             note: remarks.note,
             stage: None,
             plan_warnings: Vec::new(),
@@ -228,6 +230,7 @@ impl Admin {
 }
 
 fn kept(purpose: Purpose, map: &SeatMap) -> responses::Kept {
+    let house_seats = purpose.is_house();
     let Purpose { name, seats } = purpose;
     let spans = seats.iter().map(|run| Span {
         section: run.section,
@@ -236,6 +239,7 @@ fn kept(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     });
     responses::Kept {
         purpose: name,
+        house_seats,
         seats: seats.iter().map(|run| u64::from(run.count)).sum(),
         spans: spans.collect(),
         places: places(map, &seats),

@@ -112,6 +112,8 @@ pub fn event(event: &EventSummary) -> String {
         note,
         stage,
         plan_warnings: _,
+        cancelled: _,
+        has_waiting_room: _,
     } = event;
     let limit = match rules.buyer_limit {
         0 => "none".to_owned(),
@@ -213,7 +215,10 @@ pub fn keys(list: &KeyList) -> String {
         "created by",
     ]);
     for key in &list.keys {
-        let of = match (key.role.as_str(), key.partner_id) {
+        let roles = [std::slice::from_ref(&key.role), key.more_roles.as_slice()]
+            .concat()
+            .join("+");
+        let of = match (roles.as_str(), key.partner_id) {
             // From a node that knows no roles.
             ("", 0) => "operator".to_owned(),
             ("" | "partner", partner) => format!("partner {partner}"),

@@ -80,6 +80,7 @@ fn all_blocked_seats_are_listed() {
     };
     let kept = Kept {
         purpose: "camera".into(),
+        house_seats: true,
         seats: 200,
         spans: Vec::new(),
         places: (1..=200).map(place).collect(),
@@ -212,6 +213,8 @@ fn summary() -> EventSummary {
     EventSummary {
         entry: entry(),
         phase: "open".into(),
+        cancelled: false,
+        has_waiting_room: false,
         seats: SeatCounts {
             total: 100,
             free: 60,

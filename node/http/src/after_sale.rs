@@ -6,7 +6,7 @@ use domain::ids::OrderId;
 use onsale_admin::logging::OPERATORS;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
-    self, CancelEvent, Goodwill, OnePlace, Postpone, Receipt, TakeBack, Through,
+    self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through,
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
@@ -51,6 +51,9 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/orders/{order_id}/void", needs(Refund), void)
         .takes::<TakeBack>().answers::<Applied>()
         .says("Cancels tickets without a refund.");
+    rows.put("/v1/events/{event_id}/orders/{order_id}/reversals/{index}/note", needs(Refund), note_reversal)
+        .takes::<Note>().answers::<Applied>()
+        .says("Sets the note on one of an order's `reversals`, counted from 0.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/receipts", needs(ManageOrders), receipt)
         .takes::<Receipt>().answers::<Applied>()
         .says("Records a tracking number or an invoice number.");
@@ -163,6 +166,12 @@ async fn void(call: Call) -> Response {
     let (operator, path) = (call.operator()?.key_id, call.request.path());
     tracing::info!(target: OPERATORS, operator, path, ?places, reason, "cancellation without refund requested");
     serve(&call, void).await
+}
+
+async fn note_reversal(call: Call) -> Response {
+    let (order, index, Note { note }) = (order(&call)?, call.number("index")?, call.json()?);
+    requests::text("note", &note, false)?;
+    serve(&call, Service::NoteReversal { order, index, note }).await
 }
 
 async fn receipt(call: Call) -> Response {

@@ -149,10 +149,12 @@ fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
         .filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
-            "event_id" | "node_id" | "group_id" | "place" | "sequence" => {
+            "event_id" | "node_id" | "group_id" | "index" | "place" | "sequence" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
-            "order_id" | "hold_id" | "debt_id" => json!({ "type": "string", "format": "uuid" }),
+            "order_id" | "hold_id" | "debt_id" | "hall_id" => {
+                json!({ "type": "string", "format": "uuid" })
+            }
             "report" => inputs.subschema_for::<onsale_api::reports::Report>().into(),
             _ => json!({ "type": "string" }),
         };

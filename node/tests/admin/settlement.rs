@@ -115,6 +115,32 @@ fn goodwill_keeps_the_tickets_and_is_paid_once() {
 }
 
 #[test]
+fn order_lists_each_refund_with_its_seat_and_note() {
+    let counter = Counter::sell();
+    let seat = counter.get("ORDER")["tickets"][1]["place"].clone();
+    let put = |note: &str| {
+        let (house, path) = (&counter.house, counter.path("ORDER/reversals/0/note"));
+        let body = json!({ "note": note }).to_string();
+        house
+            .ask(house.local.operator_key(), "PUT", &path, &body)
+            .status
+    };
+    assert_eq!(put("Too early"), 404);
+    counter.post(
+        "ORDER/refund",
+        json!({ "places": [2], "reason": "log only" }),
+    );
+    assert_eq!(put(&"错".repeat(201)), 400);
+    for note in ["错".repeat(200), String::new()] {
+        assert_eq!(put(&note), 200);
+        let order = counter.get("ORDER");
+        let at = order["reversals"][0]["at"].as_str().unwrap();
+        let refund = json!({ "at": at, "reason": "imposed", "note": note, "places": [seat], "amount": 3_000 });
+        assert_eq!(order["reversals"], json!([refund]));
+    }
+}
+
+#[test]
 fn cancelled_event_lists_its_debts_until_they_are_paid() {
     let counter = Counter::sell();
     let voucher = json!({ "kind": "voucher_sold", "amount": "25", "reference": "gift", "code": "BIRTHDAY-2027-ADA" });

@@ -34,6 +34,9 @@ pub struct OrderMoney {
     pub reversals: Vec<Reversal>,
     /// Standing places that stay sold because their visitors were inside when their tickets were cancelled.
     pub occupied: Vec<SeatRun>,
+    /// The discount and the money that the partner collected, before the order changed. Only reports read them.
+    pub first_discount: i64,
+    pub first_collected: i64,
 }
 
 /// What the buyer of a resold ticket paid above face value, less what went back of that.
@@ -61,6 +64,10 @@ pub struct Reversal {
     pub disputed: i64,
     /// The seller's profit, if the ticket was resold.
     pub resale_profit: Option<i64>,
+    /// The section and the seat of each ticket.
+    pub seats: Vec<(u16, u32)>,
+    /// The explanation that staff gave.
+    pub note: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,9 +87,10 @@ pub enum ReversalReason {
 }
 
 stored!(OrderMoney: posted kept posted_for_kept kept_by_rate goodwill last_funds premium unpaid profit_paid unsold
-    reversals occupied);
+    reversals occupied first_discount first_collected);
 stored!(Premium: seller fund);
-stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed resale_profit);
+stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed resale_profit seats
+    note);
 stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
 
 impl Reversal {

@@ -17,7 +17,7 @@ use crate::ids::{HoldId, OrderId, SaleId, VisitorId};
 use crate::orders::{ChargeName, Dispute, Money};
 use crate::outcome::{Done, SeatRun, SeatRuns};
 use crate::policy::Policy;
-use crate::price::Word;
+use crate::price::{PurchaseOptions, Word};
 use crate::promo_codes::{Codes, Target};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -77,6 +77,10 @@ pub enum Service {
         schedule: Schedule,
     },
     CancelEvent,
+    LeaveTestMode {
+        /// Replaces the secret of the test tickets.
+        secret: [u8; 32],
+    },
     PostponeEvent {
         starts_at_ms: u64,
         answer_until_ms: u64,
@@ -85,6 +89,11 @@ pub enum Service {
         order: OrderId,
         seats: Vec<SeatRun>,
         until_ms: u64,
+    },
+    HoldHouseSeats {
+        hold: HoldId,
+        places: Vec<SeatRun>,
+        options: Box<PurchaseOptions>,
     },
     ReportLease {
         order: OrderId,
@@ -214,6 +223,12 @@ pub enum Service {
         order: OrderId,
         places: Vec<u16>,
     },
+    NoteReversal {
+        order: OrderId,
+        /// An index into `Sale::reversals`.
+        index: u32,
+        note: String,
+    },
     SettleDebts {
         debts: Vec<(Creditor, i64)>,
     },
@@ -262,6 +277,10 @@ pub enum Service {
     DescribeVisitor {
         visitor: VisitorId,
         contact: Arc<Envelope>,
+    },
+    Import {
+        id: u128,
+        step: crate::import::Step,
     },
     DropCheckouts {
         orders: Vec<OrderId>,
@@ -331,8 +350,11 @@ services! {
     100 RefundAmount { order amount },
     101 VoidTickets { order places },
     102 SettleDebts { debts },
+    103 NoteReversal { order index note },
+    104 HoldHouseSeats { hold places options },
     105 SetSchedule { schedule },
     106 NoteDispute { order first status },
+    107 LeaveTestMode { secret },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
     112 SetRoomOptions { high_demand message alias_secret },
@@ -346,6 +368,7 @@ services! {
     121 SetDefaultEmail { destination },
     122 RecordAttempts { attempts },
     123 ResolveMessages { resolution },
+    130 Import { id step },
 }
 
 impl Service {
@@ -434,6 +457,7 @@ impl Sale {
                 holders,
             } => self.join_with_names(request, (*visitor, *class), holders),
             JoinWaitlist { contact, party } => self.join_waitlist(request, contact, *party),
+            Import { id, step } => self.import(request, *id, step, changes),
             DropCheckouts { orders } => self.drop_checkouts(orders),
             OfferTicket {
                 order,
@@ -464,7 +488,9 @@ impl Sale {
             SetSchedule { schedule } => self.set_schedule(*schedule, changes),
             VoidTickets { order, places } => self.void_tickets(*order, places, changes),
             RefundAmount { order, amount } => self.refund_amount(*order, *amount),
+            NoteReversal { order, index, note } => self.note_reversal(*order, *index, note),
             SettleDebts { debts } => self.settle_debts(debts),
+            LeaveTestMode { secret } => self.leave_test_mode(request, *secret, changes),
             CancelEvent => self.cancel_event(changes),
             PostponeEvent {
                 starts_at_ms,
@@ -480,6 +506,11 @@ impl Sale {
                 sold,
                 is_last,
             } => self.report_lease(*order, sold, *is_last, changes),
+            HoldHouseSeats {
+                hold,
+                places,
+                options,
+            } => self.hold_house_seats(request, (*hold, places), options, changes),
             EndLease { order, unreported } => self.end_lease(*order, *unreported, changes),
             RecordTransfer {
                 reference,

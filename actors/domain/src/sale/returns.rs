@@ -245,6 +245,8 @@ impl Sale {
             reversing.keep(&kept);
         }
         reversing.record.tickets = leaving.tickets.len() as u32;
+        let places = leaving.tickets.iter().map(|ticket| ticket.place);
+        reversing.record.seats = places.map(|place| (place.section, place.seat)).collect();
         reversing.record.credit = credit;
         let money = &mut reversing.money;
         money.goodwill = match &leaving.rest {
@@ -326,6 +328,7 @@ impl Sale {
                         *stub = TicketRecord {
                             scans: core::mem::take(&mut stub.scans),
                             recipient: stub.recipient,
+                            barcode: stub.barcode,
                             ..TicketRecord::default()
                         };
                     });

@@ -60,6 +60,7 @@ impl Sale {
             ReturnTickets { order, .. } => {
                 self.check_returnable_alone(*order, partner, self.now_ms)
             }
+            LeaveTestMode { .. } => self.guard_command(&Command::ReopenSale, partner),
             OfferTicket { order, .. } => self.check_single(*order, partner),
             MakeDeal { ask } => {
                 self.check_unpinned_hold(ask.hold, partner)?;
@@ -85,10 +86,13 @@ impl Sale {
             DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
+            NoteReversal { .. } => Ok(()),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
             SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
             DescribeVisitor { .. } | EndTurn { .. } | DropCheckouts { .. } => Ok(()),
-            NoteReading { .. } | RecordCheck { .. } => Ok(()),
+            HoldHouseSeats { .. } | Import { .. } | NoteReading { .. } | RecordCheck { .. } => {
+                Ok(())
+            }
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
             ClosePeriod { .. } | ReviewUnusual { .. } | RewindPost { .. } => Ok(()),

@@ -123,11 +123,12 @@ pub(super) fn promo_codes() -> [Service; 2] {
 
 /// The refunds by staff, which need log level 3.
 #[rustfmt::skip] // A table.
-pub(super) fn refunds() -> [Service; 3] {
+pub(super) fn refunds() -> [Service; 4] {
     let order = OrderId(31);
     [
         Service::RefundAmount { order, amount: 1 },
         Service::VoidTickets { order, places: vec![2] },
+        Service::NoteReversal { order, index: 1, note: "a".into() },
         Service::SettleDebts { debts: vec![(Creditor::Buyer { order }, 3), (Creditor::Voucher { key: 5 }, 6)] },
     ]
 }
@@ -153,4 +154,39 @@ pub(super) fn waiting() -> [Service; 4] {
         Service::JoinWithNames { visitor: VisitorId(5), class: 2, holders: vec![person()] },
         Service::JoinWaitlist { contact: person(), party: 3 },
     ]
+}
+
+pub(super) fn house_seats() -> Service {
+    let places = vec![SeatRun {
+        section: 0,
+        count: 1,
+        first: 12,
+    }];
+    Service::HoldHouseSeats {
+        hold: HoldId(51),
+        places,
+        options: Box::default(),
+    }
+}
+
+#[rustfmt::skip] // A table.
+pub(super) fn imports() -> [Service; 5] {
+    use domain::ids::{ChannelId, PartnerId, SaleId};
+    use domain::import::{ImportedOrder, ImportedTicket, Item, Places, Step};
+
+    let holder = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let order = ImportedOrder {
+        id: OrderId(77), partner: PartnerId(1), channel: ChannelId(2), reference: Default::default(),
+        places: Places::Best { section: None }, price_version: 1, tickets: vec![ImportedTicket { kind: 0, price: 5, barcode: 6 }],
+        contact: None, is_announced: true, season: vec![SaleId(1), SaleId(2)],
+    };
+    let items = Arc::new(vec![
+        Item::Order { order: Box::new(order) },
+        Item::Holder { order: OrderId(77), place: 0, holder },
+        Item::Voucher { key: 8, amount: 9 },
+        Item::Block { purpose: "p".into(), seats: vec![domain::outcome::SeatRun { section: 0, count: 1, first: 3 }] },
+    ]);
+    let begin = Step::Begin { event: SaleId(1), home: SaleId(2) };
+    [begin, Step::Stage { batch: 0, items }, Step::Decide { is_committed: true }, Step::Check, Step::Apply]
+        .map(|step| Service::Import { id: 7, step })
 }

@@ -138,7 +138,7 @@ impl Span {
     }
 }
 
-/// A note about an event for the box office.
+/// A note for staff, about an event or a refund.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Note {

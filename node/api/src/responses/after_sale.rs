@@ -81,6 +81,22 @@ pub struct Case {
     pub is_disputed: bool,
     pub tickets: Vec<CaseTicket>,
     pub receipts: Vec<CaseReceipt>,
+    /// Each time that tickets or money left the order since log level 3, oldest first. Absent in a lease.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub reversals: Option<Vec<CaseReversal>>,
+}
+
+#[derive(JsonSchema)]
+pub struct CaseReversal {
+    pub at: String,
+    /// requested, imposed, goodwill, voided, chargeback or unsold, as in webhooks.
+    pub reason: String,
+    /// The explanation that staff gave.
+    pub note: String,
+    /// The seats of the tickets that were cancelled.
+    pub places: Vec<String>,
+    /// The refund.
+    pub amount: i64,
 }
 
 #[derive(serde::Serialize, JsonSchema)]

@@ -93,6 +93,11 @@ pub struct EventSummary {
     pub entry: EventEntry,
     /// announced, open, paused or closed.
     pub phase: String,
+    /// Whether the event is cancelled. Its phase is then closed.
+    #[serde(default)]
+    pub cancelled: bool,
+    #[serde(default)]
+    pub has_waiting_room: bool,
     pub seats: SeatCounts,
     pub holds: u64,
     /// The number of orders, including cancelled ones.

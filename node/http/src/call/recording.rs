@@ -32,7 +32,7 @@ use crate::state::AppState;
 const LOG_TARGET: &str = "onsale::http::recording";
 
 /// Routes other than GET that only look, or whose every change is in a log entry.
-const QUIET: [&str; 10] = [
+const QUIET: [&str; 13] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
     "/v1/events/{event_id}/gate/redeem",
@@ -40,7 +40,10 @@ const QUIET: [&str; 10] = [
     "/v1/events/{event_id}/price-proposals",
     "/v1/events/{event_id}/prices/check",
     "/v1/events/{event_id}/prices/explain",
+    "/v1/events/{event_id}/terms/check",
+    "/v1/events/{event_id}/terms/preview",
     "/v1/events/{event_id}/tickets/check",
+    "/v1/plans/convert",
     "/v1/prices/check",
     "/v1/prices/explain",
 ];
@@ -63,9 +66,10 @@ const QUIET_READS: [Right; 10] = [
 ];
 
 /// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
-const HASHED: [&str; 13] = [
+const HASHED: [&str; 14] = [
     "PATCH /v1/events/{event_id}",
     "PATCH /v1/events/{event_id}/series",
+    "PATCH /v1/events/{event_id}/terms",
     "POST /v1/events",
     "POST /v1/events/{event_id}/books/close",
     "POST /v1/events/{event_id}/postpone",
@@ -126,7 +130,7 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
     let body_sha256 = is_hashed.then(|| Sha256::digest(&call.body).to_vec());
     let author = Author::new(&Byline {
         actor: by.key_id.chars().take(TEXT_MAX).collect(),
-        role: by.role.name().into(),
+        role: by.role.to_string(),
         route,
         right: policy.right.name().into(),
         object: object(&path, |name| id_in(call, name)),
@@ -145,8 +149,10 @@ pub(super) fn open(call: &Call) -> Result<(), Problem> {
 fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.text(name), &call.app.admin);
     let is_id = match name {
-        "event_id" | "group_id" | "node_id" | "place" => text.parse::<u64>().is_ok(),
-        "hold_id" | "order_id" | "debt_id" | "upload_id" => requests::id("id", text).is_ok(),
+        "event_id" | "group_id" | "node_id" | "index" | "place" => text.parse::<u64>().is_ok(),
+        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" => {
+            requests::id("id", text).is_ok()
+        }
         // A secret has the shape of a name.
         "key_id" => admin.has_key(text),
         "destination" => admin.has_destination(text),

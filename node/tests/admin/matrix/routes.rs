@@ -82,6 +82,7 @@ impl Row for Route {
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
             (_, "/v1/keys/{key_id}") => Some("404 UNKNOWN_KEY"),
             (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
             // Lists: `organisers.rs` looks into them.
             _ => None,
@@ -201,7 +202,9 @@ impl Route {
                 );
                 lease
             }
-            "{order_id}" | "{debt_id}" if self.path.ends_with("paid") => {
+            "{order_id}" | "{debt_id}"
+                if self.path.ends_with("paid") || self.path.contains("/reversals/") =>
+            {
                 let order = id_text(&house.order(best(*event, 1)));
                 let refund = format!("/v1/events/{}/orders/{order}/refund", *event);
                 house.done("POST", &refund, r#"{"reason": "ill"}"#);
@@ -224,7 +227,9 @@ impl Route {
             "{node_id}" if self.path.ends_with("/standby") => "2".into(),
             "{node_id}" | "{group_id}" | "{place}" => "1".into(),
             "{sequence}" => email(house, *event),
+            "{index}" => "0".into(),
             "{report}" => "sections".into(),
+            "{hall_id}" => crate::admin::halls::save(house),
             "{upload_id}" => crate::admin::profile::upload(house),
             word => word.into(),
         });
@@ -293,7 +298,8 @@ impl Route {
     fn body(&self, house: &House, path: &str) -> String {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
-            (_, "/v1/events") => return HALL.into(),
+            (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
+            (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty(1),
             (_, "/block" | "/unblock") => return SEAT.into(),
             (_, "/queue/options") => return r#"{"message": {"en": "Welcome"}}"#.into(),
             ("POST", "/queue") | (_, "/queue/times") => return ROOM.into(),
@@ -315,6 +321,9 @@ impl Route {
                 json!({ "told": "released", "partner_id": 1, "channel": 1, "hold_id": id_text(&id()), "buyer": "1001" })
             }
             (_, "/reapply") => json!({ "recording": empty_recording(house, path) }),
+            (_, "/terms" | "/terms/check" | "/terms/preview") => {
+                json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
+            }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/codes/import") => return "code\nAB-12\n".into(),
             (_, "/codes/remove") => json!({ "rule": "guests", "all": true }),
@@ -330,6 +339,7 @@ impl Route {
             (_, "/cancel") => json!({ "name": "Aida" }),
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
             (_, "/orders/{order_id}/take-back") => json!({ "reason": "ill" }),
+            (_, "/orders/{order_id}/reversals/{index}/note") => json!({ "note": "Wrong night" }),
             (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
             (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
             (_, "/orders/{order_id}/refund-paid") => json!({ "amount": "1" }),

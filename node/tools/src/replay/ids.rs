@@ -36,6 +36,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             Service::MakeDeal { ask } => Some(ask.order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }
+            | Service::NoteReversal { order, .. }
             | Service::VoidTickets { order, .. }
             | Service::RefundAmount { order, .. }
             | Service::GiveTicket { order, .. }
