@@ -5,6 +5,9 @@ let aheadMs = 0;
 
 export const now = () => Date.now() + aheadMs;
 
+/** Resolves a path of the node, such as `/v1/events`. A reverse proxy may serve the node under a prefix. @param {string} path */
+export const url = (path) => (/^\/(?!\/)/.test(path) ? new URL(`..${path}`, import.meta.url).href : path);
+
 /** A refusal or a failure, as the API describes it. */
 export class Problem extends Error {
   /** @param {Partial<Api["Problem"]>} told */
@@ -43,9 +46,10 @@ async function call(path, request) {
   const lost = request.method ? { reason: "UNKNOWN_OUTCOME", retry: "later" } : { reason: "NO_ANSWER", retry: "later" };
   let answer, told;
   try {
-    answer = await fetch(path, request);
+    answer = await fetch(url(path), request);
     told = answer.status === 204 ? null : await answer.json();
   } catch (error) {
+    if (answer?.status === 413) throw new Problem({ reason: "TOO_LARGE_FOR_PROXY", status: 413 });
     // An answer that is not ours, like a proxy's page, says nothing of a write either.
     throw request.signal?.aborted ? error : new Problem(lost);
   }

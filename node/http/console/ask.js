@@ -3,7 +3,8 @@
 
 import { Problem, newKey } from "./api.js";
 import { bar, button, fill, h, values } from "./dom.js";
-import { has, seatName, t } from "./text.js";
+import { icon } from "./icons.js";
+import { detail, has, language, seatName, t } from "./text.js";
 
 export const notices = h("div", { class: "notices", role: "status" });
 
@@ -27,6 +28,17 @@ export function ofRetry(error) {
 /** Marks the failure of a form's later call. @param {Problem} error */
 export const partly = (error) => Promise.reject(Object.assign(error, { isPartial: true }));
 
+/** Explains a problem in the reader's language. Without a translation, the API's sentence is shown on request. @param {Problem} problem */
+function explanation({ message, reason, inTheWay }) {
+  if (!reason) return h("p", {}, message);
+  // These sentences count seats and sections from 0, which means nothing to staff.
+  if (inTheWay.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason)) return h("p", {}, seatName(inTheWay.seat_name));
+  const text = detail(message).replace(/^([\w.]+):/, (all, field) => (has(`field.${field}`) ? `${t(`field.${field}`)}:` : all));
+  const seat = inTheWay.seat_name && ` (${seatName(inTheWay.seat_name)})`;
+  if (language === "en" || detail(message) !== message) return h("p", { class: "sentence" }, text, seat);
+  return h("details", {}, h("summary", {}, t("problem.details")), h("p", { lang: "en", class: "sentence" }, message, seat));
+}
+
 /** Says what happened and what was changed. @param {unknown} error @param {(() => unknown) | null} again @param {boolean} wrote */
 export function problemBox(error, again, wrote = false) {
   if (isUnknown(error)) {
@@ -36,8 +48,8 @@ export function problemBox(error, again, wrote = false) {
   const problem = error instanceof Problem ? error : new Problem({ detail: error instanceof Error ? error.message : String(error), reason: "" });
   const known = `problem.${problem.reason}`;
   return h("div", { class: "problem", role: "alert" },
-    h("strong", {}, has(known) ? t(known) : t("problem")),
-    problem.message && h("p", { lang: problem.reason ? "en" : null }, problem.message, problem.inTheWay.seat_name && ` (${seatName(problem.inTheWay.seat_name)})`),
+    h("strong", {}, icon("alert"), t(has(known) ? known : wrote && !problem.reason ? "problem.BAD_REQUEST" : "problem")),
+    problem.message && explanation(problem),
     wrote && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
     problem.retry === "later" && again && button(t("problem.again"), again));
 }
@@ -65,7 +77,7 @@ export function form(fields, buttons, submit) {
     } catch (failure) {
       const error = isRetry ? ofRetry(failure) : failure;
       if (!isUnknown(error)) open = null;
-      fill(outcome, problemBox(error, () => onsubmit(), true));
+      fill(outcome, problemBox(error, () => onsubmit(), true)).firstElementChild?.scrollIntoView({ block: "nearest" });
     } finally {
       element.ariaBusy = null;
     }
@@ -108,7 +120,7 @@ export function action(label, write, look) {
       await write(key);
     } catch (failure) {
       const error = isRetry ? ofRetry(failure) : failure;
-      dialog(element.firstChild?.textContent ?? "", (close) => {
+      dialog([...element.childNodes].find((part) => part.textContent)?.textContent ?? element.ariaLabel ?? "", (close) => {
         const again = () => (close(), run(isUnknown(error) ? key : newKey(), isUnknown(error)));
         return [problemBox(error, again, true), bar(button(t("close"), close))];
       });
@@ -123,5 +135,5 @@ export function action(label, write, look) {
  * @param {Api["Applied"]} applied */
 export function showWarnings({ warnings }) {
   if (!warnings?.length) return;
-  addEventListener("opened", () => tell(t("saved.warnings"), warnings.map((warning) => h("p", {}, warning))), { once: true });
+  addEventListener("opened", () => tell(t("saved.warnings"), warnings.map((warning) => h("p", { class: "sentence" }, detail(warning)))), { once: true });
 }

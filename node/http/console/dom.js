@@ -1,5 +1,7 @@
 // Builds elements. A string always becomes a text node: the content policy forbids turning one into markup.
 
+import { url } from "./api.js";
+
 const SVG = "http://www.w3.org/2000/svg";
 
 /** @typedef {Record<string, any>} Attributes A function is a listener; false, null and undefined are left out. */
@@ -11,6 +13,7 @@ const SVG = "http://www.w3.org/2000/svg";
 function dress(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (typeof value === "function") element.addEventListener(name.slice(2), value);
+    else if (typeof value === "string" && (name === "href" || name === "src")) element.setAttribute(name, url(value));
     else if (value != null && value !== false) element.setAttribute(name, value === true ? "" : value);
   }
   return fill(element, children);
@@ -35,7 +38,7 @@ export function fill(element, ...children) {
   /** @param {Child} child */
   const add = (child) => {
     if (Array.isArray(child)) child.forEach(add);
-    else if (child != null && child !== false) made.append(child instanceof Node ? child : String(child));
+    else if (child != null && child !== false && child !== "") made.append(child instanceof Node ? child : String(child));
   };
   add(children);
   element.replaceChildren(made);

@@ -1,6 +1,6 @@
 // The tab's one stream of live data. It resumes where it broke off, and greys the figures while nothing is heard.
 
-import { get, withQuery } from "./api.js";
+import { get, url, withQuery } from "./api.js";
 import { fill, h } from "./dom.js";
 import { ownZone, t, time } from "./text.js";
 
@@ -43,7 +43,7 @@ export function follow(leaving, topics, readers = {}) {
 
   function open() {
     triedAt = Date.now();
-    source = new EventSource(withQuery("/v1/live", { topics: topics.join(","), from: revision }));
+    source = new EventSource(withQuery(url("/v1/live"), { topics: topics.join(","), from: revision }));
     for (const name of new Set(["beat", ...Object.keys(readers)])) {
       source.addEventListener(name, (event) => {
         revision = event.lastEventId || revision;

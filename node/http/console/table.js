@@ -1,8 +1,13 @@
 // Tables, which become cards on a phone, and the reports of the API as such tables.
 
 import { withQuery } from "./api.js";
+import { badge } from "./components.js";
 import { h, meter } from "./dom.js";
+import { icon } from "./icons.js";
 import { decimal, duration, moment, number, percent, t, word } from "./text.js";
+
+/** @type {Record<string, string>} The tones of the badges for an order's status. */
+export const STATE_TONES = { paid: "good", "partly returned": "warn" };
 
 /**
  * @param {string} caption For screen readers.
@@ -36,7 +41,8 @@ function cell({ name, kind }, record, zone) {
   const value = record[name];
   if (value == null) return null;
   if (name === "median_seconds") return duration(value);
-  if (name === "state" || name === "stage") return word(name, value);
+  if (name === "state") return badge(word(name, value), STATE_TONES[value]);
+  if (name === "stage") return word(name, value);
   if (name === "partner" && value === "house") return t("house");
   if (name === "account") return account(value, record.name);
   if (kind === "share") return [percent(value), meter(value)];
@@ -63,6 +69,6 @@ export function reportTable(report, caption, { names, first } = {}) {
 
 /** Links to the rows of the screen as files. @param {string} path @param {Record<string, unknown>} filter */
 export const exportLinks = (path, filter, label = t("export")) =>
-  h("span", { class: "exports" }, label,
+  h("span", { class: "exports" }, icon("download"), label,
     ["xlsx", "csv", "ndjson"].map((format) =>
       h("a", { href: withQuery(path, { ...filter, format }), download: true, "aria-label": `${label} ${format.toUpperCase()}` }, format.toUpperCase())));

@@ -1,5 +1,7 @@
 // Words, numbers, money and times in the reader's language. Times are by the venue's clocks, whatever the browser's are.
 
+import { url } from "./api.js";
+import { translator } from "./detail.js";
 import { h } from "./dom.js";
 
 const chosen = localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
@@ -7,8 +9,12 @@ export const language = chosen.startsWith("zh") ? "zh" : "en";
 /** The browser's own region, where it speaks the language. */
 const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
-/** @type {Record<string, string>} */
-const texts = await (await fetch(`/console/text/${language}.json`)).json();
+/** @type {Record<string, string>[]} */
+const [texts, english] = await Promise.all([...new Set([language, "en"])].map(async (tag) => (await fetch(url(`/console/text/${tag}.json`))).json()));
+const translate = english && translator(english, texts);
+
+/** Returns a sentence of the API in the reader's language, or unchanged if there is no translation. @param {string} sentence */
+export const detail = (sentence) => sentence.split("\n").map((line) => translate?.(line) ?? line).join("\n");
 
 /** @param {string} key */
 export const has = (key) => key in texts;
@@ -74,12 +80,26 @@ const TIMES = {
   whole: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" },
   start: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   day: { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
+  date: { year: "numeric", month: "short", day: "numeric" },
+  month: { month: "short" },
+  monthDay: { day: "numeric" },
   clock: { hour: "numeric", minute: "2-digit", second: "2-digit" },
 };
 
-/** @param {string | number} at @param {string} zone @param {"whole" | "start" | "day" | "clock"} kind */
-export const time = (at, zone, kind = "whole") =>
-  format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" })).format(new Date(at));
+/** @param {string} kind @param {string} zone */
+const timeFormat = (kind, zone) => format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
+
+/** @param {string | number} at @param {string} zone @param {"whole" | "start" | "day" | "date" | "month" | "monthDay" | "clock"} kind */
+export function time(at, zone, kind = "whole") {
+  const date = new Date(at);
+  if (kind !== "whole") return timeFormat(kind, zone).format(date);
+  // The browser's Chinese format has the zone between the date and the time.
+  const zoneName = timeFormat(kind, zone).formatToParts(date).find(({ type }) => type === "timeZoneName")?.value;
+  return `${timeFormat("start", zone).format(date)} ${zoneName}`;
+}
+
+/** Formats a range of days. @param {number} first @param {number} last @param {string} zone */
+export const days = (first, last, zone) => timeFormat("date", zone).formatRange(first, last);
 
 /** Names an event with its date. @param {string} name @param {string | null} [local] The start, with the venue's offset. */
 export const dated = (name, local) => (local ? `${name}, ${time(`${local.slice(0, 19)}Z`, "UTC", "start")}` : name);

@@ -1,5 +1,7 @@
 // The scanner page. The camera is used where the browser has a BarcodeDetector; a reader that types works everywhere.
 
+import { dated, detail, language, seatName, t } from "./console/text.js";
+
 /** A code that stays in the camera's view counts once until it has been gone for this long. */
 const SAME_CODE_MS = 3000;
 /** Green ends after this, or it would greet the next visitor whose code was never read. */
@@ -8,8 +10,8 @@ const GREEN_MS = 3000;
 const element = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
 const setting = (/** @type {string} */ id) => element(id).value.trim();
 const SETTINGS = ["key", "event", "gate"];
-/** @type {Record<string, string>} Labels for the reasons whose advice does not speak for itself. */
-const REASONS = { already_redeemed: "Already checked in", ambiguous: "Several tickets match", blocked: "Blocked", rules: "Entry not allowed" };
+/** The reasons whose advice does not speak for itself. */
+const LABELLED = ["already_redeemed", "ambiguous", "blocked", "rules"];
 
 const counts = { passed: 0, refused: 0 };
 /** The ids of scans without an answer. The same ticket is asked again under its id, so it is not "already redeemed". */
@@ -21,26 +23,26 @@ let turn = Promise.resolve();
 
 /** @param {string} path @param {object} [body] */
 async function call(path, body) {
-  const response = await fetch(`/v1/events${path}`, {
+  const response = await fetch(`v1/events${path}`, {
     method: body ? "POST" : "GET",
     headers: { authorization: `Bearer ${setting("key")}` },
     body: body && JSON.stringify(body),
     signal: AbortSignal.timeout(5000),
   });
   const answer = await response.json();
-  if (!response.ok) throw new Error(answer.detail);
+  if (!response.ok) throw new Error(detail(answer.detail));
   return answer;
 }
 
 /** @param {string} colour @param {string} word */
 function show(colour, word, advice = "", ticket = "") {
   clearTimeout(fading);
-  if (colour === "yes") fading = setTimeout(() => show("", "Ready", "Last accepted:", ticket), GREEN_MS);
+  if (colour === "yes") fading = setTimeout(() => show("", t("scanner.ready"), t("scanner.last"), ticket), GREEN_MS);
   element("verdict").className = colour;
   element("word").textContent = word;
   element("advice").textContent = advice;
   element("ticket").textContent = ticket;
-  element("count").textContent = `${counts.passed} accepted, ${counts.refused} rejected`;
+  element("count").textContent = t("scanner.count", counts);
 }
 
 /** @param {string} by @param {string} text @param {string} [shown] The number of a document. */
@@ -50,12 +52,12 @@ async function redeem(by, text, shown) {
   const subject = `${exit} ${by} ${by === "code" ? text.split(".")[0] : text}`;
   const id = unanswered.get(subject) ?? Math.floor(Math.random() * Number.MAX_SAFE_INTEGER);
   unanswered.set(subject, id);
-  show("", "Checking…");
+  show("", t("scanner.checking"));
   try {
     const scan = { gate: setting("gate"), [by]: text, document: shown, exit, scan_id: id };
     const verdict = await call(`/${setting("event")}/gate/redeem`, scan);
     unanswered.delete(subject);
-    const seat = verdict.place?.replace(/^([^/]+)\/([^/]+)\/([^/:]+)$/, "$1, Row $2, Seat $3");
+    const [seat, advice] = [seatName(verdict.place ?? ""), detail(verdict.advice ?? "")];
     const ticket = [verdict.holder, verdict.ticket_type, seat].filter(Boolean).join(" · ");
     const asks = ["document_needed", "document_differs"].includes(verdict.reason);
     element("identify").hidden = !asks;
@@ -64,21 +66,21 @@ async function redeem(by, text, shown) {
       identified = { by, text };
       element("document").focus();
     } else if (shown) element("text").focus();
-    if (verdict.reason === "document_needed") return show("unknown", "Check ID", verdict.advice, ticket);
+    if (verdict.reason === "document_needed") return show("unknown", t("scanner.identify"), advice, ticket);
     counts[verdict.passes ? "passed" : "refused"] += 1;
-    const caution = by === "number" && !/\p{L}/u.test(text) ? "This number has no letters. Check the date on the ticket." : "";
-    if (verdict.passes) show("yes", exit ? "✓ Goodbye" : "✓ Enter", caution, ticket);
-    else show("no", "✕ Stop", [REASONS[verdict.reason], verdict.advice].filter(Boolean).join(": "), ticket);
+    const caution = by === "number" && !/\p{L}/u.test(text) ? t("gate.date") : "";
+    if (verdict.passes) show("yes", exit ? t("scanner.goodbye") : t("scanner.enter"), caution, ticket);
+    else show("no", t("scanner.stop"), [LABELLED.includes(verdict.reason) && t(`gate.${verdict.reason}`), advice].filter(Boolean).join(": "), ticket);
     navigator.vibrate?.(verdict.passes ? 60 : [200, 100, 200]);
   } catch (error) {
-    show("unknown", "Not confirmed", `Scan again. ${/** @type {Error} */ (error).message}`);
+    show("unknown", t("scanner.unknown"), t("scanner.again", { why: /** @type {Error} */ (error).message }));
   }
 }
 
 async function watchCamera() {
   const Detector = Reflect.get(window, "BarcodeDetector");
-  if (!isSecureContext) throw new Error("it requires HTTPS");
-  if (!Detector) throw new Error("this browser cannot read QR codes");
+  if (!isSecureContext) throw new Error(t("scanner.https"));
+  if (!Detector) throw new Error(t("scanner.detector"));
   const detector = new Detector({ formats: ["qr_code"] });
   const video = /** @type {HTMLVideoElement} */ (document.getElementById("camera"));
   video.srcObject = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
@@ -98,12 +100,8 @@ async function watchCamera() {
   }
 }
 
-/** Names an event with its start in the venue's time. @param {{name: string, starts_at_local?: string}} event */
-function dated({ name, starts_at_local }) {
-  if (!starts_at_local) return name;
-  const clock = new Date(`${starts_at_local.slice(0, 19)}Z`);
-  return `${name}, ${clock.toLocaleString([], { dateStyle: "medium", timeStyle: "short", timeZone: "UTC" })}`;
-}
+/** @param {{name: string, starts_at_local?: string}} event */
+const title = ({ name, starts_at_local }) => dated(name, starts_at_local);
 
 /** Offers the key's events, the one nearest in time first. */
 async function listEvents() {
@@ -115,15 +113,19 @@ async function listEvents() {
     const options = events.map((event) => {
       const id = String(event.event_id);
       const wasChosen = id === sessionStorage.getItem("gate-event");
-      return new Option(dated(event), id, false, wasChosen);
+      return new Option(title(event), id, false, wasChosen);
     });
     element("event").replaceChildren(...options);
-    element("problem").textContent = options.length ? "" : "This API key does not have access to any events.";
+    element("problem").textContent = options.length ? "" : t("scanner.none");
   } catch (error) {
     element("problem").textContent = /** @type {Error} */ (error).message;
   }
 }
 
+document.documentElement.lang = language;
+for (const [attribute, property] of [["data-text", "textContent"], ["data-label", "ariaLabel"], ["data-hint", "placeholder"]]) {
+  for (const part of document.querySelectorAll(`[${attribute}]`)) Reflect.set(part, property, t(part.getAttribute(attribute) ?? ""));
+}
 for (const id of SETTINGS) element(id).value = sessionStorage.getItem(`gate-${id}`) ?? "";
 element("key").addEventListener("change", listEvents);
 if (setting("key")) listEvents();
@@ -131,7 +133,7 @@ if (setting("key")) listEvents();
 element("setup").addEventListener("submit", async (submitted) => {
   submitted.preventDefault();
   try {
-    element("title").textContent = `${dated(await call(`/${setting("event")}`))} · ${setting("gate")}`;
+    element("title").textContent = `${title(await call(`/${setting("event")}`))} · ${setting("gate")}`;
   } catch (error) {
     element("problem").textContent = /** @type {Error} */ (error).message;
     return;
@@ -140,7 +142,7 @@ element("setup").addEventListener("submit", async (submitted) => {
   element("setup").hidden = true;
   element("work").hidden = false;
   watchCamera().catch((error) => {
-    element("note").textContent = `Camera unavailable: ${error.message}. Use a barcode reader, or select “Ticket number” and type it.`;
+    element("note").textContent = t("scanner.camera", { why: error.message });
     element("text").focus();
   });
 });

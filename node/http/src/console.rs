@@ -1,29 +1,23 @@
 //! Serves the console's files. They are the program's own, from `console/`, and need no key: all data comes through `/v1`.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use actix_web::http::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, ETag, EntityTag, IfNoneMatch, REFERRER_POLICY,
     X_CONTENT_TYPE_OPTIONS,
 };
 use actix_web::{HttpMessage as _, HttpRequest, HttpResponse};
+use bytes::Bytes;
 use onsale_api::problem::{Problem, Reason};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Nothing inline, no other host, and no text that becomes markup. Pictures in `data:` are the tickets' QR codes.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
+/// Nothing inline, no other host, and no text that becomes markup.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data: blob:; \
      base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
-macro_rules! files {
-    ($($name:literal)+) => { &[$(($name, include_bytes!(concat!("../console/", $name)))),+] };
-}
-
-const FILES: &[(&str, &[u8])] = files!(
-    "index.html" "console.css" "app.js" "api.js" "ask.js" "create.js" "curve.js" "dom.js" "live.js"
-    "seat-map.js" "table.js" "text.js" "tickets.js" "pages/access.js" "pages/api.js" "pages/catalogue.js"
-    "pages/cluster.js" "pages/details.js" "pages/gate.js" "pages/home.js" "pages/now.js" "pages/order.js"
-    "pages/orders.js" "pages/prices.js" "pages/queue.js" "pages/reports.js" "pages/sell.js" "pages/sign-in.js"
-    "pages/undelivered.js" "picture.js"
-    "pages/emails.js" "sample/prices.toml" "text/en.json" "text/zh.json"
-);
+/// Each file's path below `console/`, and its content.
+const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
 
 pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
     serve(&request, "index.html")
@@ -33,25 +27,55 @@ pub async fn file(request: HttpRequest) -> Result<HttpResponse, Problem> {
     serve(&request, request.match_info().query("file"))
 }
 
+/// Returns the content of the files whose paths match, ordered by path.
+fn read(matches: impl Fn(&str) -> bool) -> impl Iterator<Item = Bytes> {
+    let files = FILES.iter().chain(onsale_assets::FILES);
+    files
+        .filter(move |(name, _)| matches(name))
+        .map(|&(name, embedded)| {
+            // A debug build shows an edit at the next reload, and an edited text after a restart.
+            let edited = cfg!(debug_assertions).then(|| {
+                std::fs::read(format!("{}/console/{name}", env!("CARGO_MANIFEST_DIR"))).ok()
+            });
+            edited
+                .flatten()
+                .map_or(Bytes::from_static(embedded), Into::into)
+        })
+}
+
+/// Merges the JSON objects in a directory.
+fn texts(directory: &str) -> Option<Bytes> {
+    let mut all = BTreeMap::new();
+    for file in read(|name| name.starts_with(directory)) {
+        all.extend(serde_json::from_slice::<BTreeMap<String, String>>(&file).ok()?);
+    }
+    serde_json::to_vec(&all).ok().map(Bytes::from)
+}
+
+/// Returns a file. The style sheets are served as one, and so are the texts of each language.
+fn content(name: &str) -> Option<Bytes> {
+    static TEXTS: LazyLock<[Option<Bytes>; 2]> =
+        LazyLock::new(|| ["text/en/", "text/zh/"].map(texts));
+    match name {
+        "console.css" => {
+            let sheets: Vec<Bytes> =
+                read(|known| known == name || known.starts_with("styles/")).collect();
+            Some(sheets.concat().into())
+        }
+        "text/en.json" => TEXTS[0].clone(),
+        "text/zh.json" => TEXTS[1].clone(),
+        "sample/plan.json" => Some(Bytes::from_static(plan::THEATRE)),
+        _ => read(|known| known == name).next(),
+    }
+}
+
 fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
-    let embedded = FILES
-        .iter()
-        .chain(onsale_assets::FILES)
-        .find(|(known, _)| *known == name)
-        .map(|(_, bytes)| *bytes);
-    let embedded = embedded.or((name == "sample/plan.json").then_some(plan::THEATRE));
-    let embedded = embedded.ok_or_else(|| {
+    let bytes = content(name).ok_or_else(|| {
         Problem::new(
             Reason::UnknownPath,
             format!("{} was not found", request.path()),
         )
     })?;
-    // A debug build shows an edit at the next reload.
-    let edited = cfg!(debug_assertions)
-        .then(|| std::fs::read(format!("{}/console/{name}", env!("CARGO_MANIFEST_DIR"))).ok());
-    let bytes = edited
-        .flatten()
-        .map_or(bytes::Bytes::from_static(embedded), Into::into);
     let tag = EntityTag::new_strong(format!("{:016x}", xxh3_64(&bytes)));
     let is_known = matches!(request.get_header(), Some(IfNoneMatch::Items(tags)) if tags.iter().any(|known| known.weak_eq(&tag)));
     let mut response = if is_known {
@@ -72,6 +96,7 @@ fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
         Some("html") => "text/html; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
+        Some("svg") => "image/svg+xml",
         Some("json") => "application/json",
         _ => "text/plain; charset=utf-8",
     };
@@ -80,24 +105,45 @@ fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
 
-    fn count(folder: &Path) -> usize {
-        let paths = std::fs::read_dir(folder)
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        paths
-            .map(|path| if path.is_dir() { count(&path) } else { 1 })
-            .sum()
+    fn keys(file: &[u8]) -> Vec<String> {
+        let texts: BTreeMap<String, String> = serde_json::from_slice(file).unwrap();
+        texts.into_keys().collect()
     }
 
     #[test]
-    fn every_file_of_the_folder_is_in_the_program() {
-        assert_eq!(
-            count(&Path::new(env!("CARGO_MANIFEST_DIR")).join("console")),
-            FILES.len()
-        );
+    fn each_text_is_defined_once_in_both_languages() {
+        let served = keys(&content("text/en.json").unwrap());
+        assert!(served.iter().any(|key| key == "page.home"));
+        for directory in ["text/en/", "text/zh/"] {
+            let files = read(|name| name.starts_with(directory));
+            let mut defined: Vec<String> = files.flat_map(|file| keys(&file)).collect();
+            defined.sort();
+            let differing = defined
+                .iter()
+                .zip(&served)
+                .find(|(one, other)| one != other);
+            assert_eq!(
+                (differing, defined.len()),
+                (None, served.len()),
+                "{directory}"
+            );
+        }
+    }
+
+    #[test]
+    fn style_sheets_follow_the_theme() {
+        let served = content("console.css").unwrap();
+        assert!(served.starts_with(&read(|name| name == "console.css").next().unwrap()));
+        assert!(served.ends_with(&read(|name| name.starts_with("styles/")).last().unwrap()));
+    }
+
+    #[test]
+    fn only_embedded_files_are_served() {
+        assert!(content("pages/home.js").is_some());
+        for name in ["../Cargo.toml", "pages", "text/de.json"] {
+            assert_eq!(content(name), None, "{name}");
+        }
     }
 }

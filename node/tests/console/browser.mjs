@@ -3,17 +3,27 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, before } from "node:test";
 
-import { Node, PATIENCE_MS } from "./node.mjs";
+import { Node, PATIENCE_MS, read } from "./node.mjs";
 
 /** Unlike `import` it looks in NODE_PATH. */
 export const require = createRequire(import.meta.url);
 
 export const rig = {};
+
+/** The node of each tab. */
+const nodes = new WeakMap();
+
+/** Lists the files below a directory of the repository whose names end like this. */
+export const files = (directory, ending) =>
+  readdirSync(new URL(`../../../${directory}`, import.meta.url), { recursive: true }).filter((name) => name.endsWith(ending)).sort().map((name) => `${directory}/${name}`);
+
+/** Returns all texts of the console in a language. */
+export const texts = (language) => Object.assign({}, ...files(`node/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))));
 
 before(async () => {
   const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
@@ -27,28 +37,30 @@ before(async () => {
 
 after(() => Promise.all([rig.browser?.close(), rig.node?.stop()]));
 
-/** Opens a tab that is closed with the test. With `key: null` nobody is signed in. */
-export async function tab(test, { key = rig.node.key, ...options } = {}) {
+/** Opens a tab that is closed with the test. With `key: null` nobody is signed in. It may also call the `origins`. */
+export async function tab(test, { node = rig.node, key = node.key, origins = [], ...options } = {}) {
   const context = await rig.browser.newContext({ viewport: { width: 1360, height: 860 }, locale: "en-GB", timezoneId: "Europe/Berlin", ...options });
   const page = await context.newPage();
-  const faults = [];
+  const [faults, allowed] = [[], ["data:", "blob:", node.url, ...origins]];
+  nodes.set(page, node);
   page.setDefaultTimeout(PATIENCE_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
   // The browser logs each refusal of the API; the page shows those that matter.
   page.on("console", (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()));
-  page.on("request", (request) => /^data:/.test(request.url()) || request.url().startsWith(rig.node.url) || faults.push(`asks ${request.url()}`));
+  page.on("request", (request) => allowed.some((start) => request.url().startsWith(start)) || faults.push(`asks ${request.url()}`));
   await page.addInitScript(() => addEventListener("securitypolicyviolation", (event) => console.error(`violates ${event.violatedDirective}`)));
   test.after(async () => {
     await context.close();
     assert.deepEqual(faults, []);
   });
-  if (key) await context.request.post(`${rig.node.url}/v1/session`, { data: { key }, headers: { "x-onsale-console": "1" }, failOnStatusCode: true });
+  if (key) await context.request.post(`${node.url}/v1/session`, { data: { key }, headers: { "x-onsale-console": "1" }, failOnStatusCode: true });
   return page;
 }
 
 /** Goes to an address of the console, and waits until its page is there. */
 export async function go(page, hash) {
-  if (!page.url().startsWith(rig.node.url)) await page.goto(`${rig.node.url}/#/nowhere`);
+  const { url } = nodes.get(page) ?? rig.node;
+  if (!page.url().startsWith(url)) await page.goto(`${url}/#/nowhere`);
   await page.waitForSelector("main:not([aria-busy]) h1");
   await page.evaluate((hash) => new Promise((opened) => {
     addEventListener("opened", opened, { once: true });
@@ -58,6 +70,38 @@ export async function go(page, hash) {
 }
 
 export const picture = (page, name) => page.screenshot({ path: join(process.env.PICTURES, `${name}.png`), fullPage: true });
+
+/** Returns the page's violations of WCAG 2.2 at level AA. */
+export async function violations(page) {
+  if (!await page.evaluate(() => "axe" in window)) await page.evaluate(`${require("axe-core").source};0`);
+  return page.evaluate(async () => {
+    const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
+    const { violations } = await window.axe.run({ runOnly, resultTypes: ["violations"], preload: false });
+    return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
+  });
+}
+
+const VIEWS = [[1280, "light"], [390, "dark"], [390, "light"], [1280, "dark"]].slice(0, process.env.VIEWS === "all" ? 4 : 2);
+
+/** Checks the page's present state for accessibility and sideways scrolling, on a desktop and a phone, and takes pictures. */
+export async function inspect(page, name) {
+  const [viewport, isDark] = [page.viewportSize(), await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches)];
+  const show = async (size, colorScheme) => {
+    await page.setViewportSize(size);
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+  };
+  const faults = [];
+  for (const [width, colorScheme] of VIEWS) {
+    const view = `${name}-${width}-${colorScheme}`;
+    await show({ width, height: 840 }, colorScheme);
+    await picture(page, view);
+    const wide = await page.locator("html, dialog").evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.localName));
+    faults.push(...[...await violations(page), ...wide.map((tag) => `${tag} scrolls sideways`)].map((fault) => `${view}: ${fault}`));
+  }
+  await show(viewport, isDark ? "dark" : "light");
+  assert.deepEqual(faults, []);
+}
 
 export const press = (within, name) => within.getByRole("button", { name, exact: typeof name === "string" }).first().click();
 

@@ -106,7 +106,7 @@ for (const hash of ["#/", "#/events", "#/events?q=evening+77", "#/orders", "#/or
       history.replaceState(null, "", hash);
       dispatchEvent(new Event("hashchange"));
     }), hash);
-    return page.evaluate(() => document.querySelector(".problem")?.textContent ?? `(${document.querySelectorAll("tbody tr").length} rows)`);
+    return page.evaluate(() => document.querySelector(".problem")?.textContent ?? `(${document.querySelectorAll("tbody tr, .event-list li").length} rows)`);
   });
 }
 await browser.close();

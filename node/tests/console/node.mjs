@@ -33,12 +33,16 @@ export async function freeAddresses(count) {
 }
 
 export class Node {
-  static async start() {
+  /** `node` and `shop` are more lines for those tables of the configuration, and `config` is more tables. */
+  static async start({ node: nodeLines = "", shop: shopLines = "", config = "" } = {}) {
     const node = new Node();
-    const [peer, partner, http] = await freeAddresses(3);
+    const [peer, partner, http, shop] = await freeAddresses(4);
     node.folder = mkdtempSync(join(tmpdir(), "onsale-console-"));
-    [node.url, node.partners] = [`http://${http}`, `http://${partner}`];
-    writeFileSync(join(node.folder, "node.toml"), `[node]\npeer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"\n`);
+    [node.url, node.partners, node.shop] = [http, partner, shop].map((address) => `http://${address}`);
+    writeFileSync(join(node.folder, "node.toml"), [
+      "[node]", `peer_address = "${peer}"`, `partner_address = "${partner}"`, `http_address = "${http}"`, nodeLines,
+      "[shop]", `address = "${shop}"`, shopLines, config,
+    ].join("\n"));
     node.run();
     [, node.key, node.link] = await until("the first key is printed", () => node.printed(/shown once\): (\S+)\nonsale: open (\S+)\n/));
     return node;
@@ -77,6 +81,11 @@ export class Node {
     const text = await answer.text();
     if (!answer.ok) throw new Error(`${method} ${path}: ${text}`);
     return text && JSON.parse(text);
+  }
+
+  /** Returns a new key with the role Organiser. */
+  async organiser(organiser) {
+    return (await this.call("POST", "/v1/keys", { role: "organiser", organiser })).key;
   }
 
   /** Makes the sample theatre in Berlin, and returns its id. */

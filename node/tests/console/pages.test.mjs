@@ -1,14 +1,10 @@
 // Every page: for screen readers, on a phone, with longer texts, and for each role.
 
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
 import { before, test } from "node:test";
 
-import { go, picture, press, require, rig, tab } from "./browser.mjs";
+import { files, go, picture, press, rig, tab, texts, violations } from "./browser.mjs";
 import { read, until } from "./node.mjs";
-
-const FOLDER = "node/http/console";
-const texts = (language) => JSON.parse(read(`${FOLDER}/text/${language}.json`));
 
 /** By name: the page's address, and a call of the API that it cannot do without. */
 let pages, id, queued, order;
@@ -68,12 +64,7 @@ async function onEach(page, name, look) {
 for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "en-GB"], ["light", "zh-CN"], ["dark", "zh-CN"]]) {
   test(`axe finds no fault on any page: ${colorScheme}, ${locale}`, async (t) => {
     const page = await tab(t, { colorScheme, locale });
-    await page.addInitScript(require("axe-core").source);
-    const axe = () => page.evaluate(async () => {
-      const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-      const { violations } = await window.axe.run({ runOnly, resultTypes: ["violations"], preload: false });
-      return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
-    });
+    const axe = () => violations(page);
     const isPictured = (colorScheme === "light") === (locale === "en-GB");
     assert.deepEqual(await onEach(page, isPictured && `${colorScheme}-${locale.slice(0, 2)}`, axe), []);
     await page.keyboard.press("?");
@@ -87,7 +78,7 @@ const misfits = (page, least = 0) => page.evaluate((least) => {
   const shown = (selector) => [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility() && !one.matches(".skip"));
   const cut = shown("html, button, .button, nav a, .badge, h1, h2, dd, dt, .card, .field > span").filter((one) => one.scrollWidth > one.clientWidth + 1);
   const scrolled = least ? shown(".table").filter((one) => one.scrollWidth > one.clientWidth + 1) : [];
-  const small = shown("button, .button, nav a, select, input:not([type=checkbox])").filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < least);
+  const small = shown("button, .button, nav a, select, input:not([type=checkbox], [type=radio])").filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < least);
   return [...cut, ...scrolled, ...small].map((one) => one.outerHTML.slice(0, 120));
 }, least);
 
@@ -97,12 +88,14 @@ test("every page fits 360 pixels, with targets of 44", async (t) => {
 });
 
 test("both languages have the same texts, and the scripts name no other", () => {
-  const parameters = (all) => Object.entries(all).map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
+  // The translation of an error may leave out a technical parameter.
+  const parameters = (all) => Object.entries(all).filter(([key]) => !key.startsWith("detail.")).sort().map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
   assert.deepEqual(parameters(texts("zh")), parameters(texts("en")));
-  const scripts = readdirSync(new URL(`../../../${FOLDER}`, import.meta.url), { recursive: true }).filter((name) => name.endsWith(".js"));
-  const named = scripts.flatMap((name) => [...read(`${FOLDER}/${name}`).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
+  const named = files("node/http", ".js").flatMap((path) => [...read(path).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
   assert.ok(named.length > 300);
-  assert.deepEqual(named.filter((key) => !(key in texts("en"))), []);
+  const [en, zh] = [texts("en"), texts("zh")];
+  assert.deepEqual(named.filter((key) => !(key in en)), []);
+  assert.deepEqual(Object.keys(en).filter((key) => key.startsWith("detail.") && zh[key].match(/\{\w+\}/g)?.some((name) => !en[key].includes(name))), []);
 });
 
 test("nothing is cut when texts are 1.4 times as long", async (t) => {
@@ -123,7 +116,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
     const isAllowed = async (method, path) => (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
     const [of, gone] = [`/v1/events/${id}`, "00000000-0000-7000-8000-000000000000"];
     const actions = {
-      home: [[/Sample theatre/, "POST", "/v1/events"]],
+      home: [[/^New event$/, "POST", "/v1/events"]],
       now: [[/^Pause$/, "POST", `/v1/events/${queued}/pause`], [/^End sales$/, "POST", `${of}/block`], [/500 buyers/, "POST", `${of}/rehearsal`]],
       sell: [[/^Sell 2/, "POST", `${of}/counter/orders`]],
       order: [[/^Refund order$/, "POST", `${of}/orders/${gone}/take-back`], [/^Reissue ticket$/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
@@ -142,7 +135,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
       const mayOpen = await isAllowed("GET", needed);
       assert.deepEqual(await page.locator("main .problem strong").allInnerTexts(), mayOpen ? [] : ["You do not have permission to do this"], name);
       for (const [label, method, path] of actions[name] ?? []) {
-        assert.equal((await page.getByRole("button", { name: label }).count()) > 0, await isAllowed(method, path), `${name}: ${label}`);
+        assert.equal((await page.getByRole("button", { name: label }).or(page.getByRole("link", { name: label })).count()) > 0, await isAllowed(method, path), `${name}: ${label}`);
       }
     }
     assert.deepEqual(refused, []);

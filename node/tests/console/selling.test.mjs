@@ -56,7 +56,7 @@ test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
   await keyboard.type("/MÜLLER\n");
   await page.getByText("Zoë <b>Müller</b>").waitFor();
   await keyboard.press("Enter");
-  await page.getByText("Order 1 · Paid").waitFor();
+  await page.locator(".card-head", { hasText: "Order 1" }).getByText("Paid").waitFor();
   await tabTo(/^Refund order$/);
   await keyboard.press("Enter");
   await page.getByRole("button", { name: "Refund 1 ticket, €78.00" }).waitFor();

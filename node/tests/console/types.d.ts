@@ -6,13 +6,30 @@ type Api = import("./openapi").components["schemas"];
 /** The content of an element. */
 type Child = Node | string | number | false | null | undefined | Child[];
 
+/** The top of a page. */
+interface Heading {
+  title?: Child;
+  subtitle?: Child;
+  /** The label and the address of the page above this one. */
+  back?: string[];
+  badges?: Child;
+  actions?: Child;
+  tabs?: Child;
+}
+
 /** What a page's `open` is given. */
 interface Page {
   /** Aborted when the page is left. */
   signal: AbortSignal;
   params: Record<string, string>;
   session: Api["Session"];
-  may(right: string): boolean;
+  /** The segments of the address after the page's own. */
+  parts: string[];
+  may(right?: string): boolean;
+  /** Sets parts of the heading while the page opens. An event's page can set only `actions`. */
+  heading(parts: Heading): void;
+  /** Asks before the page is left while `isDirty` returns true. */
+  guard(isDirty: () => unknown): void;
   reload(): Promise<void>;
   /** Names the live topics of the page's event that it follows, and their readers by event. */
   follow(topics: string[], readers: Record<string, (data: any) => unknown>): void;

@@ -1,6 +1,6 @@
 // The viewer of the node's OpenAPI document. Each call can be tried with the reader's own rights.
 
-import { get, newKey, withQuery } from "../api.js";
+import { get, newKey, url, withQuery } from "../api.js";
 import { form, submit } from "../ask.js";
 import { bar, card, field, fill, h, input, link, quiet } from "../dom.js";
 import { t } from "../text.js";
@@ -68,7 +68,7 @@ function described(document, path, method, operation) {
   const trial = form(fields, submit(t("api.try"), method === "GET" ? "primary" : "danger"), async (given) => {
     const query = Object.fromEntries(parameters.filter((one) => one.in === "query").map(({ name }) => [name, given[name]]));
     const address = withQuery(path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(given[name])), query);
-    const answer = await fetch(address, { method, body: given["the body"], headers: { "x-onsale-console": "1", "idempotency-key": newKey() } });
+    const answer = await fetch(url(address), { method, body: given["the body"], headers: { "x-onsale-console": "1", "idempotency-key": newKey() } });
     fill(result, h("pre", { tabindex: 0 }, `${answer.status} ${answer.statusText}\n${await beginning(answer)}`));
   });
   return h("div", { class: "stack" },

@@ -1,30 +1,17 @@
 // The catalogue: one box, filters behind it, a hundred events a page.
 
 import { get, withQuery } from "../api.js";
-import { submit, tell } from "../ask.js";
-import { starts } from "../create.js";
-import { bar, button, card, field, h, input, link, meter, quiet, select, values } from "../dom.js";
-import { table } from "../table.js";
-import { inLanguage, moment, momentOf, money, number, ownZone, t, word } from "../text.js";
+import { submit } from "../ask.js";
+import { empty } from "../components.js";
+import { bar, card, field, h, input, link, quiet, select, values } from "../dom.js";
+import { bySeries, eventList } from "../event-list.js";
+import { icon } from "../icons.js";
+import { momentOf, ownZone, t } from "../text.js";
 
 const FILTERS = ["kind", "place", "from", "until", "price_most"];
 
-/** @param {Api["CatalogueEvent"][]} events @param {string} caption */
-export function eventTable(events, caption) {
-  const headings = [t("column.event"), t("event.start"), t("column.state"), `#${t("places.sold")}`, `#${t("column.price")}`, `#${t("catalogue.popularity")}`];
-  return table(caption, headings, events.map(({ event_id, name, venue, listing, starts_at, phase, seats, prices, popularity, sale_opens_at, test_mode, sold_out, series_id, time_zone }) => [
-    h("span", {}, link(inLanguage(listing.texts)?.title || name, `#/events/${event_id}`), h("small", {}, [listing.kind, venue, listing.city].filter(Boolean).join(" · "))),
-    h("span", {}, moment(starts_at, time_zone), series_id ? h("small", {}, link(t("series.all"), `#/events?series=${series_id}`)) : null),
-    h("span", {},
-      h("span", { class: "badges" }, h("span", { class: `badge ${phase}` }, word("phase", phase)),
-        sold_out && phase === "open" && h("span", { class: "badge" }, t("problem.SOLD_OUT")),
-        test_mode && h("span", { class: "badge" }, t("event.test")), listing.draft && h("span", { class: "badge" }, t("event.draft"))),
-      phase === "announced" && sale_opens_at && h("small", {}, moment(sale_opens_at, time_zone))),
-    seats && h("span", {}, `${number(seats.sold)} / ${number(seats.total - seats.blocked)}`, meter(seats.sold / (seats.total - seats.blocked || 1))),
-    prices && [...new Set([prices.least, prices.most])].map((price) => money(price, prices)).join(" – "),
-    number(popularity),
-  ]));
-}
+/** @param {Page} page */
+export const newEventLink = ({ may }) => may("events:manage") && link([icon("plus"), t("home.new")], "#/new", "button primary");
 
 /** Makes the address of a page from the fields of a form. @param {string} href @param {Child[]} fields */
 export function filterForm(href, ...fields) {
@@ -33,7 +20,7 @@ export function filterForm(href, ...fields) {
     event.preventDefault();
     location.hash = withQuery(href, values(form));
   };
-  const form = h("form", { class: "form", onsubmit: go }, fields);
+  const form = h("form", { class: "form filters", onsubmit: go }, fields);
   return form;
 }
 
@@ -52,16 +39,23 @@ export function withDays({ from, until, ...rest }, zone) {
 }
 
 /** @param {Page} page */
-export async function open({ signal, params, may, session }) {
+export async function open(page) {
+  const { signal, params, may } = page;
   const asked = { ...withDays(params, ownZone), currency: params.price_most && params.currency };
   /** @type {Api["CataloguePage"]} */
   const found = await get(withQuery("/v1/catalogue", asked), signal);
+  if (found.total === 0 && Object.keys(params).length === 0) {
+    return empty("calendar", t("home.none"), t(may("events:manage") ? "home.none.hint" : "home.none.staff"), newEventLink(page));
+  }
+  page.heading({ actions: newEventLink(page) });
+  // A search lists each matching performance.
+  const isSearch = ["q", "series", ...FILTERS].some((name) => params[name]);
+  const groups = isSearch ? found.events.map((event) => [event]) : bySeries(found.events);
   const orders = ["start", "price", "hot", "upcoming"].map((order) => [order, t(`order.${order}`)]);
   const filters = filterForm("#/events",
     bar(h("input", { type: "search", name: "q", value: params.q, class: "grow", placeholder: t("catalogue.search"), "aria-label": t("catalogue.search") }),
       select({ name: "order", "aria-label": t("catalogue.order"), onchange: () => filters.requestSubmit() }, orders, params.order),
-      submit(t("find"), ""),
-      may("events:manage") && button(t("home.new"), () => tell(t("home.new"), starts(session)), "primary")),
+      submit(t("find"), "")),
     h("details", { open: FILTERS.some((name) => params[name]) }, h("summary", {}, t("filters")),
       h("div", { class: "fields" },
         input(t("event.kind"), "kind", { value: params.kind }),
@@ -72,8 +66,8 @@ export async function open({ signal, params, may, session }) {
         field(t("column.currency"), h("input", { name: "currency", value: params.currency ?? found.events.find((one) => one.prices)?.prices?.currency })))));
   return [
     filters,
-    card(found.total ? t("catalogue.count", { count: found.total }) : t("catalogue.none"),
-      found.total ? eventTable(found.events, t("page.catalogue")) : Object.keys(params).length > 0 && link(t("filters.clear"), "#/events"),
+    card(found.total > 0 && t("catalogue.count", { count: found.total }),
+      found.total ? eventList(groups, t("page.catalogue")) : empty("search", t("catalogue.none"), null, link(t("filters.clear"), "#/events", "button")),
       found.events_unread > 0 && quiet(t("catalogue.unread", { count: found.events_unread })),
       found.next_page && bar(link(t("next"), withQuery("#/events", { ...params, page: found.next_page }), "button"))),
   ];

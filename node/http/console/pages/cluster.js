@@ -2,6 +2,7 @@
 
 import { get, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
+import { panel } from "../components.js";
 import { bar, button, card, field, h, quiet, refill, select } from "../dom.js";
 import { repeat } from "../live.js";
 import { table } from "../table.js";
@@ -53,5 +54,5 @@ export async function open({ signal, may }) {
     refill(upgradePart, isUnfinished, () => isUnfinished && card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(button(t("upgrade.finish"), finish))));
   }
   await repeat(signal, 2000, look);
-  return [upgradePart, card(t("nodes"), nodesPart), card(t("groups"), groupsPart)];
+  return [upgradePart, panel({ title: t("nodes"), icon: "server" }, nodesPart), panel({ title: t("groups"), icon: "copy" }, groupsPart)];
 }

@@ -1,25 +1,22 @@
-// An event's details: what the catalogue shows of it, its rules, quotas and policy, its blocked seats, and its end.
+// An event's details: what the catalogue shows of it, its rules and quotas, its blocked seats, and its end.
 
 import { get, send, stepKey } from "../api.js";
-import { action, ask, form, notify, partly, showWarnings, submit, tell } from "../ask.js";
+import { action, ask, form, notify, partly, submit, tell } from "../ask.js";
+import { panel } from "../components.js";
 import { copy, organiserField, zoneField } from "../create.js";
 import { bar, button, card, check, field, h, input, link, quiet } from "../dom.js";
+import { icon } from "../icons.js";
 import { uploadPicture } from "../picture.js";
 import { table } from "../table.js";
-import { clockAt, dated, language, momentOf, money, number, t } from "../text.js";
+import { clockAt, dated, detail, language, momentOf, money, number, t } from "../text.js";
 
-const TIMES = /** @type {const} */ (["starts_at", "ends_at", "sale_opens_at", "sale_closes_at"]);
-
-const POLICY = `transfer = "face value"
-
-[returns]
-refund_tiers = [{ before = "48 h", percent = 80 }]`;
+const TIMES = /** @type {const} */ (["starts_at", "ends_at"]);
 
 /** A group of fields that can be there several times. Their names end in the group's number.
  * @template T @param {T[]} known @param {T} blank @param {string} add @param {(one: T, at: number) => Child} fields */
 function several(known, blank, add, fields) {
   const groups = h("div", { class: "stack" }, known.map((one, at) => h("div", { class: "item form" }, fields(one, at))));
-  return [groups, bar(button(add, () => groups.append(h("div", { class: "item form" }, fields(blank, groups.children.length)))))];
+  return [groups, bar(button([icon("plus"), add], () => groups.append(h("div", { class: "item form" }, fields(blank, groups.children.length)))))];
 }
 
 /** Returns the numbers of the groups whose field of this name is filled. @param {Record<string, string>} given @param {string} name */
@@ -33,9 +30,11 @@ function readNames(text) {
 }
 
 /** @param {Page} page @param {Child} fields @param {import("../ask.js").Submit} write */
-function editable({ may, reload }, fields, write) {
+function editable({ may, reload, guard }, fields, write) {
+  let isChanged = false;
+  guard(() => isChanged);
   const manages = may("events:manage");
-  return form(h("fieldset", { class: "form", disabled: !manages }, fields), manages && submit(t("save")), async (...given) => {
+  return form(h("fieldset", { class: "form", disabled: !manages, oninput: () => (isChanged = true) }, fields), manages && submit(t("save")), async (...given) => {
     await write(...given);
     notify(t("saved"));
     reload();
@@ -50,24 +49,26 @@ function listingCard(page) {
     const at = event[name];
     return at ? clockAt(at, zone) : "";
   };
-  /** @param {typeof TIMES[number]} name @param {string} label @param {string} [hint] */
-  const time = (name, label, hint) => input(label, name, { type: "datetime-local", value: clock(name) }, hint);
+  /** @param {typeof TIMES[number]} name @param {string} label */
+  const time = (name, label) => input(label, name, { type: "datetime-local", value: clock(name) });
   const texts = Object.entries(listing.texts).map(([tag, text]) => ({ tag, ...text }));
   const fields = [
-    input(t("event.name"), "name", { required: true, value: event.name }),
+    h("div", { class: "pair" }, input(t("event.name"), "name", { required: true, value: event.name }), input(t("event.kind"), "kind", { value: listing.kind })),
+    organiserField(page.session, event.organiser),
     event.orders > 0 && quiet(t("details.start.hint")),
     h("div", { class: "pair" }, time("starts_at", t("event.start")), time("ends_at", t("event.end"))),
     zoneField(zone),
-    h("div", { class: "pair" }, time("sale_opens_at", t("event.opens"), t("event.opens.hint")), time("sale_closes_at", t("event.closes"), t("event.closes.hint"))),
-    h("div", { class: "fields" }, input(t("event.venue"), "venue", { value: event.venue }), input(t("event.city"), "city", { value: listing.city }), input(t("event.kind"), "kind", { value: listing.kind })),
+    h("h3", {}, t("details.where")),
+    h("div", { class: "pair" }, input(t("event.venue"), "venue", { value: event.venue }), input(t("event.city"), "city", { value: listing.city })),
     input(t("event.address"), "address", { maxlength: 200, value: event.address }),
     event.orders > 0 && check(t("details.correction"), "correction", false),
-    organiserField(page.session, event.organiser),
+    h("h3", {}, t("details.texts")),
     several(texts, { tag: texts.length ? "" : language, title: "", description: "", names: {} }, t("details.text"), ({ tag, title, description, names }, at) => [
       h("div", { class: "pair" }, input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")), input(t("details.title"), `title-${at}`, { value: title })),
       field(t("details.description"), h("textarea", { name: `description-${at}`, rows: 3, class: "prose" }, description)),
       field(t("details.names"), h("textarea", { name: `names-${at}`, rows: 2, class: "prose" }, Object.entries(names ?? {}).map((pair) => pair.join(" = ")).join("\n")), t("details.names.hint")),
     ]),
+    h("h3", {}, t("details.media")),
     input(t("details.picture"), "pictures", { type: "file", accept: "image/*", multiple: true }, t("details.picture.hint")),
     several(listing.media, { url: "", upload: "", video: false, language: "", caption: "" }, t("details.medium"), (medium, at) => [
       medium.upload
@@ -78,7 +79,7 @@ function listingCard(page) {
     ]),
     check(t("details.publish"), "published", !listing.draft),
   ];
-  return card(t("details.listing"), editable(page, fields, async (given, key, element) => {
+  return panel({ title: t("details.listing"), icon: "shop", hint: t("details.listing.hint") }, editable(page, fields, async (given, key, element) => {
     const { kind, city } = given;
     /** @type {Record<string, string>} */
     const changes = {};
@@ -104,7 +105,7 @@ function listingCard(page) {
     if (!Object.keys(changes).length) return;
     /** @type {Api["ChangedEvent"]} */
     const { warnings } = await send("PATCH", path, { ...changes, correction: Boolean(given.correction) }, stepKey(key, 1)).catch(partly);
-    if (warnings?.length) addEventListener("opened", () => tell(t("saved"), warnings.map((warning) => h("p", {}, warning))), { once: true });
+    if (warnings?.length) addEventListener("opened", () => tell(t("saved"), warnings.map((warning) => h("p", { class: "sentence" }, detail(warning)))), { once: true });
   }));
 }
 
@@ -121,20 +122,12 @@ function rulesCard(page) {
       h("div", { class: "fields" }, count("column.channel", `channel-${at}`, channel), count("rules.floor", `floor-${at}`, floor), count("rules.cap", `cap-${at}`, cap))),
     field(t("rules.note"), h("textarea", { name: "note", rows: 2, class: "prose" }, note)),
   ];
-  return card(t("rules"), editable(page, fields, async (given, key) => {
+  return panel({ title: t("rules"), icon: "settings" }, editable(page, fields, async (given, key) => {
     const channels = filled(given, "channel").map((at) =>
       ({ ...rules.channels[Number(at)], channel: Number(given[`channel-${at}`]), floor: Number(given[`floor-${at}`]), cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null }));
     await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Math.round(Number(given.hold) * 60), buyer_limit: Number(given.limit), channels }, key);
     if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(partly);
   }));
-}
-
-/** @param {Page} page */
-async function policyCard(page) {
-  /** @type {Api["PolicyFile"]} */
-  const { source } = await get(`${page.path}/policy`, page.signal);
-  const editor = field(t("policy.what"), h("textarea", { name: "source", rows: 8, spellcheck: "false", placeholder: POLICY }, source), t("policy.hint"));
-  return card(t("policy"), editable(page, editor, (given, key) => send("PUT", `${page.path}/policy`, given.source, key).then(showWarnings)));
 }
 
 /** @param {Page} page */
@@ -169,17 +162,18 @@ async function fateCard(page) {
   const postpone = () => ask(t("fate.postpone"), times(), ({ start, until }, key) =>
     send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
   const remove = () => ask(t("fate.delete"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))], (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
-  return card(t("column.event"), fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
-    bar(may("events:manage") && button(t("copy"), () => copy(page)),
-      may("events:manage") && fate !== "cancelled" && event.orders > 0 && button(t("fate.postpone"), postpone),
-      may("money:refund") && fate !== "cancelled" && action(t("fate.cancel"), cancel),
-      may("events:manage") && event.orders === 0 && button(t("fate.delete"), remove)),
+  return panel({ title: t("details.manage"), icon: "calendar" }, fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
+    bar(may("events:manage") && button([icon("copy"), t("copy")], () => copy(page)),
+      may("events:manage") && fate !== "cancelled" && event.orders > 0 && button([icon("clock"), t("fate.postpone")], postpone),
+      may("money:refund") && fate !== "cancelled" && action([icon("close"), t("fate.cancel")], cancel, "bad"),
+      may("events:manage") && event.orders === 0 && button([icon("trash"), t("fate.delete")],
+        ["open", "paused"].includes(event.phase) ? () => tell(t("fate.delete"), quiet(t("fate.delete.selling"))) : remove, "bad")),
     quiet(`${t("column.event_id")} ${event.event_id}`));
 }
 
 /** @param {Page} page */
 export async function open(page) {
-  return h("div", { class: "halves" },
-    h("div", { class: "stack" }, listingCard(page), page.may("money:read") && await policyCard(page)),
+  return h("div", { class: "split" },
+    listingCard(page),
     h("div", { class: "stack" }, await fateCard(page), rulesCard(page), await blockedCard(page)));
 }

@@ -1,12 +1,13 @@
 // An event's outgoing emails, and whether they are being sent.
 
 import { get, withQuery } from "../api.js";
+import { callout, empty } from "../components.js";
 import { bar, card, h, link, quiet } from "../dom.js";
 import { table } from "../table.js";
 import { moment, t } from "../text.js";
 
 /** @param {Page} page */
-export async function open({ path, href, params, signal, zone }) {
+export async function open({ path, href, params, signal, zone, may }) {
   /** @type {Api["EmailList"]} */
   const { has_server, is_sending, emails, before } = await get(withQuery(`${path}/emails`, { before: params.before }), signal);
   const rows = emails.map(({ sequence, at, to, subject, order_id, attachments }) => {
@@ -20,9 +21,9 @@ export async function open({ path, href, params, signal, zone }) {
   });
   const headings = [t("emails.subject"), t("emails.to"), t("curve.at"), t("emails.attachments")];
   return [
-    !is_sending && h("p", { class: "note" }, has_server ? t("emails.off") : t("emails.no_server")),
-    card(t("page.emails"),
-      rows.length ? [quiet(t("emails.hint")), table(t("page.emails"), headings, rows)] : quiet(t("emails.none")),
+    !is_sending && callout("warn", has_server ? t("emails.off") : [t("emails.no_server"), " ", may("events:manage") && link(t("emails.set_up"), "#/settings/mail")]),
+    card(null,
+      rows.length ? [quiet(t("emails.hint")), table(t("page.emails"), headings, rows)] : empty("mail", t("emails.none"), t("emails.none.hint")),
       before ? link(t("emails.older"), withQuery(`${href}/emails`, { before })) : null),
   ];
 }

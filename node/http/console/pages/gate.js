@@ -1,11 +1,12 @@
 // The gate: letting somebody in by code, number or name, the entries so far, and the conflicts of offline scans.
 
-import { get, send } from "../api.js";
+import { get, send, url } from "../api.js";
 import { form, submit } from "../ask.js";
-import { card, field, figures, fill, h, input, link, quiet, refill, select } from "../dom.js";
+import { empty, panel, stats } from "../components.js";
+import { card, field, fill, h, input, link, refill, select } from "../dom.js";
 import { repeat } from "../live.js";
 import { exportLinks, reportTable, table } from "../table.js";
-import { moment, number, percent, seatName, t, word } from "../text.js";
+import { detail, moment, number, percent, seatName, t, word } from "../text.js";
 
 /** Tells what was typed: a number like 12-3-KQFMB, a code, which is long and has no blanks, or else a name. @param {string} text */
 const claim = (text) => ({ [/^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu.test(text.normalize("NFKC")) ? "number" : /^\S{40,}$/.test(text) ? "code" : "name"]: text });
@@ -19,10 +20,14 @@ export async function open({ path, signal, zone }) {
   async function look() {
     /** @type {[Api["GateReport"], Api["Table"]]} */
     const [{ tickets, entered, conflicts }, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
-    fill(counts, figures([[t("stage.entered"), number(entered)], [t("column.tickets"), number(tickets)], [t("gate.share"), tickets ? percent(entered / tickets) : "–"]]));
+    fill(counts, stats([
+      { label: t("stage.entered"), value: number(entered), icon: "check" },
+      { label: t("column.tickets"), value: number(tickets), icon: "ticket" },
+      { label: t("gate.share"), value: tickets ? percent(entered / tickets) : "–", icon: "users" },
+    ]));
     const rows = conflicts.slice(0, 200).map((one) => [one.ticket, word("gate", one.reason), one.gate, moment(one.at, zone), one.earlier_gate]);
     refill(entries, [report.rows, conflicts], () => [
-      card(t("report.entries"), report.rows.length ? [reportTable(report, t("report.entries")), exportLinks(`${path}/gate/entries`, {})] : quiet(t("gate.none"))),
+      card(t("report.entries"), report.rows.length ? [reportTable(report, t("report.entries")), exportLinks(`${path}/gate/entries`, {})] : empty("scan", t("gate.none"), t("report.entries.what"))),
       rows.length > 0 && card(t("gate.conflicts", { count: conflicts.length }),
         table(t("page.gate"), [t("column.number"), t("orders.why"), t("column.gate"), t("curve.at"), t("gate.earlier")], rows)),
     ]);
@@ -42,7 +47,7 @@ export async function open({ path, signal, zone }) {
     /** @type {Api["Verdict"]} */
     const { passes, reason, advice, place, holder } = await send("POST", `${path}/gate/redeem`, { gate: given.gate, exit: given.way === "out", document: shown.value.trim() || undefined, ...claim(given.ticket.trim()) }, key);
     fill(verdict, h("div", { class: `verdict ${passes ? "open" : "bad"}` }, h("strong", {}, passes ? `✓ ${t("gate.passes")}` : `✕ ${word("gate", reason)}`),
-      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { lang: "en" }, advice),
+      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { class: "sentence" }, detail(advice)),
       passes && !/\p{L}/u.test(given.ticket) && h("p", {}, t("gate.date"))));
     shown.value = "";
     if (reason === "document_needed") return shown.focus();
@@ -52,5 +57,5 @@ export async function open({ path, signal, zone }) {
   });
   await repeat(signal, 10000, look);
   return [counts, h("div", { class: "split reversed" },
-    h("div", { class: "stack" }, card(null, admitting, verdict), card(t("gate.pair"), h("p", {}, t("gate.pair.how")), link(`${location.origin}/gate`, "/gate"))), entries)];
+    h("div", { class: "stack" }, card(null, admitting, verdict), panel({ title: t("gate.pair"), icon: "scan" }, h("p", {}, t("gate.pair.how")), link(url("/gate"), "/gate"))), entries)];
 }

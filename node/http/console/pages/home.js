@@ -1,11 +1,18 @@
-// Home: what needs attention, then the sales under way and those to come.
+// Home: what needs attention, revenue and pace, then the sales under way and those to come.
 
 import { get } from "../api.js";
+import { problemBox } from "../ask.js";
+import { empty, panel } from "../components.js";
 import { starts } from "../create.js";
-import { card, h, link, quiet, refill } from "../dom.js";
+import { h, link, quiet, refill, svg } from "../dom.js";
+import { bySeries, eventList } from "../event-list.js";
+import { icon } from "../icons.js";
 import { repeat } from "../live.js";
+import { revenue } from "../revenue.js";
 import { dated, t } from "../text.js";
-import { eventTable } from "./catalogue.js";
+import { newEventLink } from "./catalogue.js";
+
+const ROWS_MAX = 6;
 
 /** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
 const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed: "/reports?report=settlement", unpaid_debts: "/reports?report=settlement",
@@ -13,34 +20,70 @@ const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed
 
 /** @param {Api["Attention"]} attention @param {Api["NodeView"][]} nodes */
 function matters({ matters, matters_in_all, events_elsewhere }, nodes) {
+  /** @param {string} what @param {string} where @param {string} href */
+  const item = (what, where, href) =>
+    h("li", {}, link([icon("alert"), h("span", { class: "grow" }, h("b", {}, what), h("small", {}, where)), icon("right")], href));
   const lost = nodes.filter((node) => node.lost_folder || !node.knows_log_level);
   const items = [
-    ...lost.map((node) => link(t("matter.node", { node: String(node.node_id) }), "#/cluster")),
+    ...lost.map((node) => item(t("matter.node", { node: String(node.node_id) }), t("page.cluster"), "#/cluster")),
     ...matters.map(({ what, count, event_id, name, starts_at }) =>
-      link(`${dated(name, starts_at)}: ${t(`matter.${what}`, { count })}`, `#/events/${event_id}${DEALT_WITH[what] ?? ""}`)),
+      item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`)),
   ];
-  return card(t("home.attention"),
-    items.length ? h("ul", { class: "matters" }, items.map((item) => h("li", {}, item))) : quiet(t("home.calm")),
-    matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all })),
-    events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })));
+  return [
+    items.length > 0 && panel({ title: t("home.attention") }, h("ul", { class: "matters" }, items),
+      matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all }))),
+    events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
+  ];
+}
+
+/** Draws a stage with curved rows of seats. */
+function illustration() {
+  const seats = [0, 1, 2, 3, 4, 5, 6].flatMap((row) => Array.from({ length: 5 + Math.ceil(row * 0.6) }, (_, seat) => {
+    const radius = 130 + row * 19;
+    const angle = ((seat + 1) * 16) / radius;
+    return [-1, 1].map((side) =>
+      svg("circle", { cx: side * radius * Math.sin(angle), cy: radius * Math.cos(angle) - 60, r: 5.5, opacity: (seat * 5 + row * 3 + side + 1) % 8 >= row ? 0.9 : 0.2 }));
+  }));
+  return svg("svg", { viewBox: "-150 0 300 195", "aria-hidden": "true" }, svg("path", { d: "M-56 4h112v22q-56 32-112 0z", opacity: 0.25 }), seats);
+}
+
+/** @param {Api["Session"]} session */
+function welcome(session) {
+  const steps = [["seat", "hall"], ["calendar", "dates"], ["shop", "sell"]].map(([name, step]) =>
+    h("li", {}, h("span", { class: "emblem" }, icon(name)), h("span", {}, h("b", {}, t(`welcome.${step}`)), h("small", {}, t(`welcome.${step}.hint`)))));
+  return [
+    h("section", { class: "card welcome" }, h("div", { class: "stack" }, h("h2", {}, t("welcome")), h("ol", {}, steps)), illustration()),
+    panel({ title: t("home.start") }, starts(session, true)),
+  ];
+}
+
+/** @param {string} order @param {Api["CataloguePage"]} found */
+function salesPanel(order, { events, total }) {
+  const title = t(`order.${order}`);
+  return total > 0 && panel({ title, actions: link([t("home.all"), icon("right")], `#/events?order=${order}`, "button ghost small") },
+    eventList(bySeries(events).slice(0, ROWS_MAX), title));
 }
 
 /** @param {Page} page */
-export async function open({ signal, may, session }) {
-  const [attention, sales] = [h("div", { class: "live" }), h("div", { class: "stack live" })];
-  let isEmpty = false;
-  await repeat(signal, 4000, async () => {
+export async function open(page) {
+  const { signal, may, session } = page;
+  /** @type {Api["CataloguePage"]} */
+  const { total } = await get("/v1/catalogue?page_size=1", signal);
+  if (total === 0) return may("events:manage") ? welcome(session) : empty("calendar", t("home.none"), t("home.none.staff"));
+  const [attention, sales, calm] = [h("div", { class: "stack live" }), h("div", { class: "stack live" }), h("span", { class: "live" })];
+  page.heading({ subtitle: calm, actions: newEventLink(page) });
+  const watching = repeat(signal, 4000, async () => {
     /** @type {Api["CataloguePage"][]} */
-    const [all, hot, upcoming] = await Promise.all(["start", "hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}&page_size=8`, signal)));
+    const [hot, upcoming] = await Promise.all(["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)));
     /** @type {Parameters<typeof matters>} */
     const found = [await get("/v1/attention", signal), may("nodes:read") ? (await get("/v1/nodes", signal)).nodes : []];
-    isEmpty = all.total === 0;
-    refill(attention, [found, isEmpty], () => !isEmpty && matters(...found));
-    /** @param {string} order @param {Api["CataloguePage"]} page */
-    const list = (order, { events, total }) => total > 0 &&
-      card(t(`order.${order}`), eventTable(events, t(`order.${order}`)), total > events.length && link(t("home.all", { count: total }), `#/events?order=${order}`));
-    refill(sales, [hot, upcoming], () => [list("hot", hot), list("upcoming", upcoming)]);
+    refill(attention, found, () => matters(...found));
+    refill(calm, found, () => !attention.firstChild && [h("span", { class: "good" }, icon("check")), " ", t("home.calm")]);
+    refill(sales, [hot, upcoming], () => (hot.total + upcoming.total > 0
+      ? [salesPanel("hot", hot), salesPanel("upcoming", upcoming)]
+      : empty("calendar", t("home.idle"), null, link(t("home.all"), "#/events", "button"))));
   });
-  if (!may("events:manage")) return [attention, sales, isEmpty && quiet(t("home.none"))];
-  return [attention, sales, card(t(isEmpty ? "home.start" : "home.new"), starts(session, isEmpty))];
+  // A failed report must not hide what needs attention.
+  const [figures] = await Promise.all([may("money:read") && revenue(page).catch((error) => problemBox(error, page.reload)), watching]);
+  return [attention, figures, sales];
 }

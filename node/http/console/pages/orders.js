@@ -2,7 +2,9 @@
 
 import { get, getUnless, send, stepKey, withQuery } from "../api.js";
 import { action, ask, isUnknown, notify, ofRetry, submit } from "../ask.js";
+import { empty } from "../components.js";
 import { bar, card, check, field, fill, h, input, link, quiet, select } from "../dom.js";
+import { reasonField, saveReason } from "../refund.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { moment, money, ownZone, t, word } from "../text.js";
 import { filterForm, withDays } from "./catalogue.js";
@@ -28,20 +30,21 @@ async function refundAll({ path, reload }, filter) {
   /** @type {[Api["Table"], Api["Tariff"]]} */
   const [found, tariff] = await Promise.all([get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })), get(`${path}/tariff`)]);
   if (found.next_page) throw new Error(t("orders.refund.many", { count: REFUNDS_MAX }));
-  const paths = records(found).map(({ order_id }) => `${path}/orders/${order_id}/take-back`);
-  let [sum, done] = [0, 0];
-  for (const one of paths) sum += /** @type {Api["Worth"]} */ (await get(one)).refund;
+  const paths = records(found).map(({ order_id }) => `${path}/orders/${order_id}`);
+  let [sum, done, hasReasons] = [0, 0, true];
+  for (const one of paths) sum += /** @type {Api["Worth"]} */ (await get(`${one}/take-back`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
-  ask(t("orders.refund"), [quiet(t("order.refund.hint")), input(t("order.reason"), "reason", { required: true }), progress], async ({ reason }, key) => {
+  ask(t("orders.refund"), [quiet(t("order.refund.hint")), reasonField(), progress], async ({ reason }, key) => {
     // After a failure it goes on with the order that failed. One that somebody has refunded meanwhile is passed over.
     for (; done < paths.length; done++) {
-      await send("POST", paths[done], { reason }, stepKey(key, done + 1)).catch((error) => {
+      const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch((error) => {
         if (error.reason !== "ORDER_CANCELLED") throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
       });
+      if (refunded && !await saveReason(paths[done], reason)) hasReasons = false;
       fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
     }
-    notify(t("done"));
+    notify(t(hasReasons ? "done" : "order.reason.lost"));
     reload();
   }, submit(label, "danger"));
 }
@@ -75,7 +78,7 @@ export async function open(page) {
   show();
   return [
     filterForm(href,
-      bar(h("input", { type: "search", name: "q", value: params.q, class: "grow", placeholder: t("orders.search"), "aria-label": t("orders.search") }), submit(t("find"))),
+      bar(h("input", { type: "search", name: "q", value: params.q, class: "grow", placeholder: t("orders.search"), "aria-label": t("orders.search") }), submit(t("find"), "")),
       h("details", { open: Boolean(params.state || params.from || params.until) }, h("summary", {}, t("filters")),
         h("div", { class: "fields" }, field(t("column.state"), select({ name: "state" }, states, params.state)),
           input(t("from"), "from", { type: "date", value: params.from }), input(t("until"), "until", { type: "date", value: params.until })))),
@@ -83,7 +86,9 @@ export async function open(page) {
     card(null,
       found.rows.length
         ? [h("div", { class: "bar spread" }, columns, bar(exportLinks("/v1/reports/orders", filter, t("column.orders")), exportLinks("/v1/reports/tickets", filter, t("column.tickets")))), list]
-        : [h("h2", {}, t(found.next_page ? "orders.none.yet" : "orders.none")), quiet(t("orders.examples"))],
+        : Object.keys(params).length > 0 || found.next_page
+          ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
+          : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
       found.about.events_elsewhere > 0 && quiet(t("elsewhere", { count: found.about.events_elsewhere })),
       bar(found.next_page && link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"),
         event && page.may("money:refund") && Object.keys(asked).length > 0 && records(found).some(({ tickets }) => tickets) &&

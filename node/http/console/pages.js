@@ -1,0 +1,42 @@
+// The console's pages, in the order of the navigation.
+
+/**
+ * @typedef {object} Route
+ * @property {string} part The page's part of the address.
+ * @property {string} name Its module in `pages/`. Its title is the text `page.NAME`.
+ * @property {string} [right] The right that it needs.
+ * @property {string} [icon] Pages with an icon are in the sidebar.
+ * @property {"manage" | "system"} [group] Its group in the sidebar.
+ * @property {string} [under] The part whose sidebar entry is highlighted for it.
+ * @property {string} [key] Its keyboard shortcut, after `g`.
+ */
+
+/** @type {Route[]} */
+export const PAGES = [
+  { part: "", name: "home", right: "events:read", icon: "home", key: "h" },
+  { part: "events", name: "catalogue", right: "events:read", icon: "calendar", key: "e" },
+  { part: "new", name: "new", right: "events:manage", under: "events" },
+  { part: "series", name: "series", right: "events:read", under: "events" },
+  { part: "orders", name: "orders", right: "orders:read", icon: "receipt", key: "o" },
+  { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
+  { part: "halls", name: "halls", right: "events:manage", icon: "seat", group: "manage", key: "v" },
+  { part: "team", name: "team", right: "keys:read", icon: "users", group: "manage", key: "u" },
+  { part: "settings", name: "settings", right: "events:manage", icon: "settings", group: "manage" },
+  { part: "account", name: "account" },
+  { part: "cluster", name: "cluster", right: "nodes:read", icon: "server", group: "system", key: "c" },
+  { part: "access", name: "access", right: "keys:read", icon: "key", group: "system", key: "a" },
+  { part: "api", name: "api", right: "events:read", icon: "code", group: "system", key: "i" },
+];
+
+/** @type {Route[]} The tabs of an event. */
+export const EVENT_PAGES = [
+  { part: "", name: "now", right: "events:read", key: "n" },
+  { part: "sell", name: "sell", right: "counter:sell", key: "s" },
+  { part: "orders", name: "orders", right: "orders:read", key: "l" },
+  { part: "prices", name: "prices", right: "events:read", key: "p" },
+  { part: "queue", name: "queue", right: "events:read", key: "w" },
+  { part: "gate", name: "gate", right: "tickets:check", key: "t" },
+  { part: "reports", name: "reports", right: "money:read", key: "r" },
+  { part: "emails", name: "emails", right: "personal:read", key: "m" },
+  { part: "details", name: "details", right: "events:read", key: "d" },
+];

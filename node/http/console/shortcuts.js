@@ -1,0 +1,40 @@
+// Keyboard shortcuts, and the dialog that lists them.
+
+import { tell } from "./ask.js";
+import { h } from "./dom.js";
+import { EVENT_PAGES, PAGES } from "./pages.js";
+import { table } from "./table.js";
+import { t } from "./text.js";
+
+const SECOND_KEY_MS = 1500;
+
+const searchBox = () => /** @type {HTMLInputElement} */ (document.querySelector(".sidebar [type=search]"));
+
+/** @param {Page["may"]} may */
+export function showShortcuts(may) {
+  const pages = [...PAGES, ...EVENT_PAGES].filter(({ key, right }) => key && may(right));
+  const rows = pages.map((page) => [`g ${page.key}`, (EVENT_PAGES.includes(page) ? `${t("column.event")}: ` : "") + t(`page.${page.name}`)]);
+  const all = [["/", searchBox().placeholder], ["?", t("keys")], ...rows, ["← ↑ → ↓ Page Enter + − 0", t("keys.map")]];
+  tell(t("keys"), table(t("keys"), [t("keys.key"), t("keys.does")], all.map(([key, does]) => [h("kbd", {}, key), does])));
+}
+
+let goAt = 0;
+
+/** @param {KeyboardEvent} event @param {Page["may"]} may */
+export function runShortcut(event, may) {
+  const isTyped = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
+  if (isTyped || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+  const wentAt = goAt;
+  goAt = event.key === "g" ? Date.now() : 0;
+  if (event.key === "/") {
+    event.preventDefault();
+    /** @type {HTMLElement | null} */ (document.querySelector(".sidebar > [aria-expanded=false]"))?.click();
+    searchBox().select();
+  } else if (event.key === "?") showShortcuts(may);
+  else if (Date.now() - wentAt < SECOND_KEY_MS) {
+    const ofEvent = /^#\/events\/\d+/.exec(location.hash)?.[0];
+    const [page, eventPage] = [PAGES, EVENT_PAGES].map((pages) => pages.find(({ key, right }) => key === event.key && may(right)));
+    if (eventPage && ofEvent) location.hash = `${ofEvent}/${eventPage.part}`;
+    else if (page) location.hash = `#/${page.part}`;
+  }
+}
