@@ -76,7 +76,7 @@ pub enum Noun {
     /// Repeat an event on further dates, and change the performances together.
     #[command(subcommand)]
     Series(crate::series::Series),
-    /// Validate seating plans. Works offline.
+    /// Validate and convert seating plans. Works offline.
     Plan {
         #[command(subcommand)]
         verb: Plan,
@@ -186,7 +186,7 @@ pub enum Noun {
 pub enum Plan {
     /// Validate a seating plan, and show a summary or the location of the first error.
     Check {
-        /// Seating plan: a TOML sketch, or JSON in the format of seats.pretix.eu.
+        /// Seating plan: a TOML sketch, a seat list (CSV or XLSX), or JSON in the format of seats.pretix.eu.
         file: PathBuf,
         /// Assign new IDs to seats with duplicate IDs, and list them.
         #[arg(long)]
@@ -194,6 +194,17 @@ pub enum Plan {
         /// Focal point for best-available seats: a name in the plan, or X,Y.
         #[arg(long, value_name = "NAME|X,Y")]
         stage: Option<String>,
+    },
+    /// Print a sketch or a seat list as a seating plan in JSON.
+    Convert {
+        /// A TOML sketch, a seat list (CSV or XLSX), or JSON in the format of seats.pretix.eu.
+        file: PathBuf,
+        /// Assign new IDs to seats with duplicate IDs.
+        #[arg(long)]
+        dedupe: bool,
+        /// Leave out the fields that only Onsale reads.
+        #[arg(long)]
+        pretix: bool,
     },
 }
 

@@ -1,5 +1,4 @@
-//! `onsale ctl plan check`: what a seating plan has, or where its fault is. Also how `ctl` reads a
-//! plan's file.
+//! `onsale ctl plan`: checks and converts seating plans. Other commands read their plan files here too.
 
 use std::path::Path;
 
@@ -16,7 +15,31 @@ pub fn run(verb: Plan) -> anyhow::Result<Shown> {
             dedupe,
             stage,
         } => check(&file, dedupe, stage.as_deref()),
+        Plan::Convert {
+            file,
+            dedupe,
+            pretix,
+        } => convert(&file, dedupe, pretix),
     }
+}
+
+fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Shown> {
+    let options = Options {
+        dedupe,
+        ..Options::default()
+    };
+    let read = plan::normalise(&read(file)?, &options)
+        .map_err(|fault| anyhow!("{}: {fault}", file.display()))?;
+    crate::terminal::warn(&read.report.warnings);
+    let plan = if is_for_pretix {
+        read.plan.for_pretix()
+    } else {
+        read.plan
+    };
+    Shown::new(
+        &plan,
+        units::text::safe_json(&serde_json::to_string(&plan)?).to_string(),
+    )
 }
 
 fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Shown> {
@@ -31,7 +54,7 @@ fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Shown
     Shown::new(&imported.report, tables::plan(&imported.report))
 }
 
-/// The file, or that it is longer than a plan may be: no more of it is read. A sketch comes back drawn.
+/// The file, or that it is longer than a plan may be: no more of it is read. A sketch or seat list comes back drawn.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let bytes = files::bytes(file, plan::BYTES_MAX)?;

@@ -275,6 +275,7 @@ impl Block {
                 uuid: None,
                 radius: None,
                 start_direction: None,
+                aisle_after: None,
             }
         });
         Row {

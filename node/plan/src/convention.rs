@@ -62,17 +62,58 @@ pub(super) fn category_name(name: &str) -> CategoryName<'_> {
 
 /// The inverse of `category_name`, for seats that are for sale.
 pub(super) fn category_with(base: &str, attributes: Attributes) -> String {
-    let words: Vec<&str> = [
-        (Attributes::ACCESSIBLE, WHEELCHAIR),
-        (Attributes::COMPANION, COMPANION),
-        (Attributes::RESTRICTED_VIEW, RESTRICTED_VIEW),
-    ]
-    .into_iter()
-    .filter_map(|(attribute, word)| attributes.contains(attribute).then_some(word))
-    .collect();
-    match words.is_empty() {
-        true => base.to_owned(),
-        false => format!("{base} [{}]", words.join(", ")),
+    Marks::new(attributes, false).append_to(base)
+}
+
+/// A seat's attributes, and whether it is blocked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Marks(u8);
+
+impl Marks {
+    pub const WHEELCHAIR: Marks = Marks(Attributes::ACCESSIBLE.0);
+    pub const COMPANION: Marks = Marks(Attributes::COMPANION.0);
+    pub const RESTRICTED_VIEW: Marks = Marks(Attributes::RESTRICTED_VIEW.0);
+    pub const BLOCKED: Marks = Marks(0x80);
+
+    pub fn new(attributes: Attributes, is_blocked: bool) -> Marks {
+        Marks(attributes.0 | if is_blocked { Marks::BLOCKED.0 } else { 0 })
+    }
+
+    /// Adds these marks to those that a category's name has.
+    pub fn apply(self, category: &str) -> String {
+        let name = category_name(category);
+        let own = Marks::new(name.attributes, name.blocked);
+        if own | self == own {
+            category.to_owned()
+        } else {
+            (own | self).append_to(name.base)
+        }
+    }
+
+    fn append_to(self, base: &str) -> String {
+        let all = [
+            (Marks::WHEELCHAIR, WHEELCHAIR),
+            (Marks::COMPANION, COMPANION),
+            (Marks::RESTRICTED_VIEW, RESTRICTED_VIEW),
+            (Marks::BLOCKED, BLOCKED),
+        ];
+        let words = Vec::from_iter(
+            all.into_iter()
+                .filter_map(|(mark, word)| (self.0 & mark.0 != 0).then_some(word)),
+        );
+        if words.is_empty() {
+            base.to_owned()
+        } else {
+            format!("{base} [{}]", words.join(", "))
+        }
+    }
+}
+
+impl std::ops::BitOr for Marks {
+    type Output = Marks;
+
+    fn bitor(self, other: Marks) -> Marks {
+        Marks(self.0 | other.0)
     }
 }
 

@@ -1,5 +1,5 @@
-//! A layout back into a plan that strict readers of the format accept and that reads back as the
-//! same layout. A seat's id becomes its `seat_guid`; positions are absolute.
+//! A layout back into a plan that reads back as the same layout. A seat's id becomes its `seat_guid`; positions are
+//! absolute. Only a row whose positions would mislead a reader gets `aisle_after`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,8 +7,8 @@ use std::sync::Arc;
 use domain::venue::Attributes;
 use proto::channel::v1;
 
-use super::convention;
 use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};
+use super::{adjacency, convention};
 
 pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
     let mut names = Names::new(&seat_map.categories);
@@ -90,9 +90,13 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
         category,
         outline,
     } = section;
+    let pitch = adjacency::pitch(
+        rows.iter()
+            .flat_map(|row| adjacency::spacings(&points(row))),
+    );
     Zone {
         name: name.clone(),
-        rows: rows.iter().map(|r| row(r, names)).collect(),
+        rows: rows.iter().map(|r| row(r, pitch, names)).collect(),
         areas: match rows.is_empty() {
             true => vec![standing(
                 name,
@@ -106,42 +110,72 @@ fn zone(section: &v1::Section, names: &mut Names<'_>) -> Zone {
     }
 }
 
-fn row(row: &v1::Row, names: &mut Names<'_>) -> Row {
+fn row(row: &v1::Row, pitch: Option<f64>, names: &mut Names<'_>) -> Row {
+    let is_explicit = !follows_from_positions(row, pitch);
+    let seats = row.seats.iter().map(|read| Seat {
+        aisle_after: is_explicit.then_some(read.aisle_after),
+        ..seat(read, names)
+    });
     Row {
         row_number: row.label.clone(),
-        seats: row.seats.iter().map(|s| seat(s, names)).collect(),
+        seats: seats.collect(),
         ..Row::default()
     }
 }
 
-fn seat(seat: &v1::Seat, names: &mut Names<'_>) -> Seat {
-    let v1::Seat {
-        guid,
-        number,
-        x,
-        y,
-        category,
-        accessible,
-        companion,
-        restricted_view,
-        // Follows from the positions.
-        aisle_after: _,
-    } = seat;
+fn points(row: &v1::Row) -> Vec<Point> {
+    row.seats
+        .iter()
+        .map(|seat| Point {
+            x: seat.x,
+            y: seat.y,
+        })
+        .collect()
+}
+
+/// Returns whether a reader would infer the row's order and aisles.
+fn follows_from_positions(row: &v1::Row, pitch: Option<f64>) -> bool {
+    let points = points(row);
+    // A damaged layout may have positions that would overflow the sums.
+    if !points.iter().all(|point| point.x.hypot(point.y) < 1e7) {
+        return false;
+    }
+    let spacings = adjacency::spacings(&points);
+    let (order, aisles) = match adjacency::around(&points) {
+        Some(ring) => (ring, vec![false; spacings.len()]),
+        None => (
+            adjacency::sequence(&points),
+            adjacency::aisles(&spacings, pitch),
+        ),
+    };
+    order.is_sorted()
+        && row
+            .seats
+            .iter()
+            .zip(aisles)
+            .all(|(seat, aisle)| seat.aisle_after == aisle)
+}
+
+pub(super) fn attributes(seat: &v1::Seat) -> Attributes {
     let bits = [
-        (*accessible, Attributes::ACCESSIBLE),
-        (*companion, Attributes::COMPANION),
-        (*restricted_view, Attributes::RESTRICTED_VIEW),
+        (seat.accessible, Attributes::ACCESSIBLE),
+        (seat.companion, Attributes::COMPANION),
+        (seat.restricted_view, Attributes::RESTRICTED_VIEW),
     ];
     let bit = |(has, attribute): (bool, Attributes)| if has { attribute.0 } else { 0 };
-    let attributes = Attributes(bits.into_iter().map(bit).sum());
+    Attributes(bits.into_iter().map(bit).sum())
+}
+
+fn seat(seat: &v1::Seat, names: &mut Names<'_>) -> Seat {
     Seat {
-        seat_guid: guid.clone(),
-        seat_number: number.clone(),
-        position: Point { x: *x, y: *y },
-        category: names.of(*category, attributes),
-        uuid: None,
-        radius: None,
-        start_direction: None,
+        seat_guid: seat.guid.clone(),
+        seat_number: seat.number.clone(),
+        position: Point {
+            x: seat.x,
+            y: seat.y,
+        },
+        category: names.of(seat.category, attributes(seat)),
+        ..Seat::default()
     }
 }
 

@@ -23,8 +23,12 @@ pub enum LayoutFault {
 /// The etag (of the unpacked bytes, so that it does not depend on the packer) and the packed layout.
 pub fn layout_bytes(seat_map: &SeatMap) -> Result<(String, Bytes), std::io::Error> {
     let plain = seat_map.encode_to_vec();
-    let packed = zstd::bulk::compress(&plain, zstd::DEFAULT_COMPRESSION_LEVEL)?;
-    Ok((etag(&plain), packed.into()))
+    Ok((etag(&plain), pack(&plain)?))
+}
+
+/// Compresses bytes for `unpack`.
+pub fn pack(plain: &[u8]) -> Result<Bytes, std::io::Error> {
+    zstd::bulk::compress(plain, zstd::DEFAULT_COMPRESSION_LEVEL).map(Bytes::from)
 }
 
 /// The layout's protobuf bytes.

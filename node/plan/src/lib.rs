@@ -6,8 +6,7 @@
 //!
 //! **Plans without extensions work as they are.** A zone with its rows is one section, however far
 //! apart its rows stand; two rows of the same label are two rows. The categories' sequence is from
-//! dearest to cheapest. What the format has no words for is said in texts it allows, so that every
-//! plan written here is legal for strict readers:
+//! dearest to cheapest. What the format has no words for is said in texts it allows:
 //!
 //! - *Attributes* are a bracket at the end of a category's name: `Category I [wheelchair]`,
 //!   `[companion]`, `[restricted view]`, `[blocked]`, several with commas. The price category is the
@@ -19,12 +18,17 @@
 //!   whose text (or whose zone's name) most clearly is a stage, a pitch or a screen, in some twenty
 //!   languages; failing that the middle of the plan. The report says which.
 //!
+//! Two fields extend the format where a guess would be wrong: a seat's `aisle_after` and an area's `stage`.
+//! `Plan::for_pretix` removes them. `drawn` makes plans from sketches and seat lists.
+//!
 //! **Identity.** A seat's id is its `uuid`, else its `seat_guid`. Duplicates of either are named and
 //! refused, also when the uuids would tell the seats apart, because guids are what people and other
 //! systems look seats up by. With `dedupe` a seat is known by the first of its `uuid` and `seat_guid`
 //! that is its alone, or by a made id that depends on the seat's place, not on the file's sequence.
 
 mod adjacency;
+mod auditorium;
+mod bands;
 mod bowl;
 mod convention;
 mod convert;
@@ -35,8 +39,10 @@ mod identity;
 mod layout;
 mod model;
 pub mod names;
+mod normalise;
 mod parse;
 mod report;
+pub mod seat_list;
 mod sketch;
 mod stage;
 mod theatre;
@@ -49,8 +55,9 @@ use proto::channel::v1::SeatMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
 pub use fault::PlanFault;
-pub use layout::{LayoutFault, layout_bytes, layout_from_bytes, unpack};
+pub use layout::{LayoutFault, layout_bytes, layout_from_bytes, pack, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
+pub use normalise::{Normalised, normalise};
 pub use report::{Duplicate, Renamed, Report};
 pub use sketch::{drawn, non_empty};
 pub use stage::{Stage, StageChoice};

@@ -97,6 +97,9 @@ pub struct Seat {
     pub radius: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_direction: Option<String>,
+    /// If any seat of a row has this, the row is taken as listed, and has no other aisles.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub aisle_after: Option<bool>,
 }
 
 fn shared_text<S: Serializer>(text: &Arc<str>, serializer: S) -> Result<S::Ok, S::Error> {
@@ -119,6 +122,9 @@ pub struct Area {
     pub position: Point,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<Text>,
+    /// Marks the stage, whatever its text says.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stage: bool,
 }
 
 /// Positions and sizes are relative to the area's position: the corner of a rectangle, the centre

@@ -45,7 +45,7 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
     let head = String::from_utf8_lossy(&head);
     let head = head.trim_start();
     let text_format = if head.contains("[[section") && !head.starts_with('{') {
-        Some("a sketch, which only `onsale ctl` can convert")
+        Some("a sketch, which must first be converted with POST /v1/plans/convert")
     } else if head.starts_with(['{', '[', '<']) || head.starts_with("\"{") || head.contains("\":") {
         None
     } else if head.contains('=') && !head.starts_with("sep=") {
@@ -58,8 +58,9 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
         Some(format) => Err(PlanFault::Invalid {
             place: "plan".into(),
             what: format!(
-                "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor or a sketch \
-                 in TOML: see docs/reference/seating-plans.md"
+                "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
+                 converted from a sketch in TOML or a seat list with the columns section, row and seat: \
+                 see docs/reference/seating-plans.md"
             ),
         }),
     }

@@ -2,31 +2,22 @@
 //!
 //! It makes an ordinary plan of them, and gives legs and time slots the names by which a policy finds them.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+mod rows;
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-use super::model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Text, Zone};
+use self::rows::{Band, List, Numbering};
+use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING};
+use super::bands::Bands;
+use super::model::{Plan, Point, Size, Zone};
 use super::parse::{TEXT_CHARS_MAX, check_format};
-use super::{Options, PlanFault, convention, encoding};
+use super::{Options, PlanFault, encoding, seat_list};
 
 const BYTES_MAX: usize = 2 << 20;
 const SECTIONS_MAX: usize = 5_000;
-const SEAT_PITCH: f64 = 6.0;
-const ROW_PITCH: f64 = 9.0;
-const AISLE: f64 = 9.0;
-const MARGIN: f64 = 20.0;
-const STANDING: Size = Size {
-    width: 110.0,
-    height: 30.0,
-};
 /// Sections side by side, where no stops or times say how many.
 const COLUMNS: usize = 4;
-const COLOURS: [&str; 6] = [
-    "#a3262a", "#d1843b", "#7a5195", "#4c8f8b", "#3b6ea5", "#6b7a2f",
-];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -35,6 +26,8 @@ struct Sketch {
     name: String,
     #[serde(default, deserialize_with = "non_empty")]
     stops: Vec<String>,
+    /// Its label, or whether there is one.
+    stage: Option<toml::Value>,
     section: Vec<Section>,
 }
 
@@ -47,7 +40,23 @@ struct Section {
     places: Option<u32>,
     rows: Option<u16>,
     seats: Option<u16>,
-    aisle_after: Option<u16>,
+    first_row: Option<toml::Value>,
+    #[serde(default)]
+    skip_rows: List<toml::Value>,
+    #[serde(default)]
+    numbering: Numbering,
+    #[serde(default)]
+    aisle_after: List<u16>,
+    #[serde(default)]
+    bands: Vec<Band>,
+    #[serde(default)]
+    wheelchair: List<String>,
+    #[serde(default)]
+    companion: List<String>,
+    #[serde(default)]
+    restricted_view: List<String>,
+    #[serde(default)]
+    blocked: List<String>,
     #[serde(default, deserialize_with = "non_empty")]
     days: Vec<toml::Value>,
     #[serde(default, deserialize_with = "non_empty")]
@@ -67,12 +76,14 @@ pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(list)
 }
 
-/// Returns the JSON of the plan that a file sketches. Any other file that may be a plan is returned as it is.
+/// Returns the JSON of the plan for a sketch or a seat list. Any other file that may be a plan is returned as it is.
 pub fn drawn(file: Vec<u8>) -> Result<Vec<u8>, PlanFault> {
     let text = encoding::utf8(&file);
     if !is_sketch(&text) {
-        check_format(&file)?;
-        return Ok(file);
+        return match check_format(&file) {
+            Ok(()) => Ok(file),
+            Err(fault) => Ok(seat_list::read(&file).unwrap_or(Err(fault))?.to_json()),
+        };
     }
     let plan = draw(&text, Options::default().seats_max);
     plan.map(|plan| plan.to_json())
@@ -110,9 +121,10 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         ..Plan::default()
     };
     let (mut at, mut seats) = (Point::default(), 0_u64);
-    let (mut in_line, mut categories) = (0, HashMap::new());
+    let (mut in_line, mut bands) = (0, Bands::default());
     for (number, section) in (1..).zip(&sketch.section) {
         let said = |what: &str| format!("section {number} ({:?}): {what}", section.name);
+        section.check_lists().map_err(|what| said(&what))?;
         let size = section.size().map_err(said)?;
         let (names, columns) = section.names(&sketch.stops).map_err(|what| said(&what))?;
         let of_one = u64::from(section.rows.unwrap_or(0)) * u64::from(section.seats.unwrap_or(0));
@@ -122,10 +134,7 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
                 format!("a sketch can have at most {SECTIONS_MAX} sections and {seats_max} seats");
             return Err(said(&most));
         }
-        let category = plan.category(
-            section.category.as_ref().unwrap_or(&section.name),
-            &mut categories,
-        );
+        let category = section.category.as_ref().unwrap_or(&section.name);
         if category.trim().is_empty() {
             return Err(said("needs a name or a category"));
         }
@@ -138,8 +147,17 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
                 x: MARGIN,
                 y: MARGIN,
             });
-            plan.zones
-                .push(section.zone(name, plan.zones.len(), &category, corner));
+            let rows = section.draw_rows(plan.zones.len(), category, &mut bands);
+            let standing = section
+                .places
+                .map(|places| auditorium::standing_area(&name, places, &bands.declare(category)));
+            plan.zones.push(Zone {
+                name,
+                position: corner,
+                rows: rows.map_err(|what| said(&what))?,
+                areas: standing.into_iter().collect(),
+                ..Zone::default()
+            });
             (at.x, in_line) = (corner.x + size.width, in_line + 1);
             plan.size.width = plan.size.width.max(at.x + MARGIN);
             plan.size.height = plan.size.height.max(corner.y + size.height);
@@ -152,13 +170,34 @@ fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
         .map(|zone| zone.name.to_lowercase())
         .collect();
     names.sort_unstable();
-    match names.windows(2).find(|pair| pair[0] == pair[1]) {
-        Some(pair) => Err(format!("two sections are called {:?}", pair[0])),
-        None => Ok(plan),
+    if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
+        return Err(format!("two sections are called {:?}", pair[0]));
     }
+    plan.categories = bands.declared;
+    if let Some(label) = sketch.stage()? {
+        auditorium::arrange(&mut plan, label);
+    }
+    Ok(plan)
 }
 
 impl Sketch {
+    /// Returns the stage's label. By default, trains, time slots and mostly standing venues have no stage.
+    fn stage(&self) -> Result<Option<&str>, &'static str> {
+        let seated = self
+            .section
+            .iter()
+            .filter(|section| section.rows.is_some())
+            .count();
+        let is_repeated =
+            !self.stops.is_empty() || self.section.iter().any(|section| !section.days.is_empty());
+        match &self.stage {
+            None => Ok((!is_repeated && seated * 2 >= self.section.len()).then_some("Stage")),
+            Some(toml::Value::Boolean(has)) => Ok(has.then_some("Stage")),
+            Some(toml::Value::String(label)) => Ok(Some(label)),
+            Some(_) => Err("stage: must be a label such as \"Screen\", true or false"),
+        }
+    }
+
     /// Limits the names before drawing copies them into every seat, leg and slot.
     fn check_lengths(&self) -> Result<(), String> {
         if self.stops.len() > SECTIONS_MAX + 1 {
@@ -166,10 +205,14 @@ impl Sketch {
                 "stops: a sketch can have at most {SECTIONS_MAX} sections"
             ));
         }
-        let names = self
-            .section
-            .iter()
-            .flat_map(|section| section.category.iter().chain([&section.name]));
+        let names = self.section.iter().flat_map(|section| {
+            section
+                .bands
+                .iter()
+                .map(|band| &band.category)
+                .chain(&section.category)
+                .chain([&section.name])
+        });
         match names
             .chain(&self.stops)
             .chain([&self.name])
@@ -184,28 +227,15 @@ impl Sketch {
     }
 }
 
-impl Plan {
-    /// Declares a category, unless it is there in any case, and returns its name.
-    fn category(&mut self, name: &str, known: &mut HashMap<String, Arc<str>>) -> Arc<str> {
-        let declared = known.entry(name.to_lowercase()).or_insert_with(|| {
-            self.categories.push(Category {
-                name: name.to_owned(),
-                color: COLOURS[self.categories.len() % COLOURS.len()].into(),
-            });
-            name.into()
-        });
-        Arc::clone(declared)
-    }
-}
-
 impl Section {
     fn size(&self) -> Result<Size, &'static str> {
         match (self.places, self.rows, self.seats) {
-            (Some(1..), None, None) if self.aisle_after.is_none() => Ok(STANDING),
+            (Some(1..), None, None) if self.aisle_after.is_empty() => Ok(STANDING),
             (_, _, seats)
                 if self
                     .aisle_after
-                    .is_some_and(|last| last == 0 || Some(last) >= seats) =>
+                    .iter()
+                    .any(|&last| last == 0 || Some(last) >= seats) =>
             {
                 Err("`aisle_after` must be at least 1 and less than `seats`")
             }
@@ -218,8 +248,8 @@ impl Section {
     }
 
     fn x(&self, seat: u16) -> f64 {
-        let is_beyond = self.aisle_after.is_some_and(|last| seat > last);
-        f64::from(seat) * SEAT_PITCH + if is_beyond { AISLE } else { 0.0 }
+        let aisles = self.aisle_after.iter().filter(|last| seat > **last).count();
+        f64::from(seat) * SEAT_PITCH + aisles as f64 * AISLE
     }
 
     /// Returns a name for each leg or slot, and how many sections stand side by side.
@@ -251,47 +281,6 @@ impl Section {
             }
         }
         Ok((names, self.times.len()))
-    }
-
-    fn zone(&self, name: String, number: usize, category: &Arc<str>, position: Point) -> Zone {
-        let row = |row: u16| {
-            let seat = |seat: u16| Seat {
-                seat_guid: format!("{number}-{row}-{seat}"),
-                seat_number: seat.to_string(),
-                position: Point {
-                    x: self.x(seat),
-                    y: f64::from(row) * ROW_PITCH,
-                },
-                category: Arc::clone(category),
-                ..Seat::default()
-            };
-            Row {
-                row_number: row.to_string(),
-                seats: (1..=self.seats.unwrap_or(0)).map(seat).collect(),
-                ..Row::default()
-            }
-        };
-        let standing = self.places.map(|places| Area {
-            shape: Shape::Rectangle {
-                rectangle: STANDING,
-            },
-            text: Some(Text {
-                position: Point {
-                    x: STANDING.width / 2.0,
-                    y: STANDING.height / 2.0,
-                },
-                color: None,
-                text: convention::standing_text(&name, places, category),
-            }),
-            ..Area::default()
-        });
-        Zone {
-            name,
-            position,
-            rows: (1..=self.rows.unwrap_or(0)).map(row).collect(),
-            areas: standing.into_iter().collect(),
-            ..Zone::default()
-        }
     }
 }
 

@@ -222,7 +222,7 @@ pub(super) fn shown(plan: &Plan, found: &Stage) -> Option<Stage> {
         .or_else(|| Some(found.clone()))
 }
 
-/// The area that is most clearly called a stage; of several the first.
+/// The area that is marked as the stage, or else is most clearly called a stage; of several the first.
 fn known(plan: &Plan) -> Stage {
     let seen = areas(plan).filter(|(_, area)| convention::standing(text_of(area)).is_none());
     let ranked = seen.filter_map(|(zone, area)| {
@@ -231,8 +231,13 @@ fn known(plan: &Plan) -> Stage {
         let (rank, label) = text
             .into_iter()
             .chain(zone_name)
+            .chain(area.stage.then(|| (u8::MAX, text_of(area))))
             .min_by_key(|(rank, _)| *rank)?;
-        Some((rank, label, centre_of(zone, area)))
+        // The zone's name must not replace the text of a marked stage.
+        let label = Some(text_of(area))
+            .filter(|text| area.stage && !text.is_empty())
+            .unwrap_or(label);
+        Some(((!area.stage, rank), label, centre_of(zone, area)))
     });
     match ranked.min_by_key(|(rank, ..)| *rank) {
         Some((_, label, point)) => named(label, point),

@@ -166,5 +166,6 @@ fn seat(guid: String, number: u32, at: Point, price: usize, attributes: Attribut
         uuid: None,
         radius: None,
         start_direction: None,
+        aisle_after: None,
     }
 }

@@ -159,7 +159,7 @@ pub struct Create {
     /// Event name.
     #[arg(long)]
     pub name: String,
-    /// Seating plan: a TOML sketch, or JSON in the format of seats.pretix.eu.
+    /// Seating plan: a TOML sketch, a seat list (CSV or XLSX), or JSON in the format of seats.pretix.eu.
     #[arg(long)]
     pub plan: PathBuf,
     /// Venue name.

@@ -34,7 +34,8 @@ struct Standing<'p> {
     label: &'p str,
     seats: Vec<(Point, &'p Seat, String, Meaning)>,
     spacings: Vec<f64>,
-    is_table: bool,
+    /// Its aisles do not follow from the spacings: it is a table, or its seats state them.
+    is_explicit: bool,
 }
 
 impl Sections<'_, '_> {
@@ -92,9 +93,13 @@ impl Sections<'_, '_> {
             placed.push(Some((at, seat, id, meaning)));
         }
         let points: Vec<Point> = placed.iter().flatten().map(|seat| seat.0).collect();
-        let table = adjacency::around(&points);
-        let is_table = table.is_some();
-        let sequence = table.unwrap_or_else(|| adjacency::sequence(&points));
+        let given = if seats.iter().any(|seat| seat.aisle_after.is_some()) {
+            Some((0..seats.len()).collect())
+        } else {
+            adjacency::around(&points)
+        };
+        let is_explicit = given.is_some();
+        let sequence = given.unwrap_or_else(|| adjacency::sequence(&points));
         if !sequence.is_sorted() {
             self.report.rows_put_in_sequence += 1;
         }
@@ -113,7 +118,7 @@ impl Sections<'_, '_> {
                 .filter_map(|index| placed[*index].take())
                 .collect(),
             spacings,
-            is_table,
+            is_explicit,
         })
     }
 
@@ -129,9 +134,13 @@ impl Sections<'_, '_> {
         let mut plan_rows = Vec::with_capacity(rows.len());
         let mut number = 0;
         for row in rows {
-            let aisles = match row.is_table {
-                true => vec![false; row.spacings.len()],
-                false => adjacency::aisles(&row.spacings, pitch),
+            let aisles = if row.is_explicit {
+                let inner = row.seats.iter().take(row.spacings.len());
+                inner
+                    .map(|(_, seat, ..)| seat.aisle_after == Some(true))
+                    .collect()
+            } else {
+                adjacency::aisles(&row.spacings, pitch)
             };
             self.report.rows += 1;
             self.report.seats += row.seats.len() as u32;

@@ -17,6 +17,7 @@ fn plan(rows: &[&[(&str, Option<&str>)]]) -> Plan {
         uuid: uuid.map(str::to_owned),
         radius: None,
         start_direction: None,
+        aisle_after: None,
     };
     let rows = rows.iter().enumerate().map(|(row, seats)| Row {
         row_number: "A".into(),

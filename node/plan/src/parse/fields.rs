@@ -18,6 +18,15 @@ fn maybe_text<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<String>, A::
     map.next_value_seed(Maybe(Text(str::to_owned)))
 }
 
+/// Ignores other values, because another tool may use the same field name.
+fn flag<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<bool>, A::Error> {
+    Ok(map
+        .next_value::<&serde_json::value::RawValue>()?
+        .get()
+        .parse()
+        .ok())
+}
+
 fn number<'de, A: MapAccess<'de>>(map: &mut A) -> Result<f64, A::Error> {
     map.next_value_seed(Number)
 }
@@ -153,6 +162,7 @@ fields!(Seat, "a seat", |seat, map, place| {
     Optional "uuid" => seat.uuid = maybe_text(map)?,
     Optional "radius" => seat.radius = map.next_value_seed(Maybe(Number))?,
     Optional "start_direction" => seat.start_direction = maybe_text(map)?,
+    Optional "aisle_after" => seat.aisle_after = flag(map)?,
 });
 
 fields!(Circle, "a circle", |circle, map, place| {
@@ -194,6 +204,7 @@ fields!(AreaFields, "an area", |fields, map, place| {
     Optional "uuid" => fields.area.uuid = maybe_text(map)?,
     Optional "position" => fields.area.position = maybe_object(map, place)?.unwrap_or_default(),
     Optional "text" => fields.area.text = maybe_object(map, place)?,
+    Optional "stage" => fields.area.stage = flag(map)? == Some(true),
     Optional "rectangle" => fields.rectangle = maybe_object(map, place)?,
     Optional "circle" => fields.circle = maybe_object(map, place)?,
     Optional "ellipse" => fields.ellipse = maybe_object(map, place)?,

@@ -72,9 +72,83 @@ fn a_fault_names_its_section_and_its_cause() {
             "x…\" is longer than 200",
         ),
         ("rows = 2\nseats = 5\naisle_after = 9", "less than `seats`"),
+        (
+            "rows = 2\nseats = 5\nwheelchair = 'A/1'",
+            "which are \"1-2/1-5\"",
+        ),
+        ("places = 5\nwheelchair = '1/1'", "a standing section"),
+        (
+            "rows = 2\nseats = 5\nfirst_row = 'A1'",
+            "`first_row` must be",
+        ),
         ("rows = 60000\nseats = 60000", "200000 seats"),
     ] {
         let said = read(format!("[[section]]\nname = 'A'\n{rest}")).unwrap_err();
         assert!(said.contains(cause), "{rest}: {said}");
     }
+}
+
+#[test]
+fn sections_face_a_stage_and_keep_their_seat_ids() {
+    let names = ["Balcony", "Stalls right", "Stalls left", "Rear stalls"];
+    let sketch = names
+        .map(|name| format!("[[section]]\nname = '{name}'\nrows = 2\nseats = 5\n"))
+        .concat();
+    let (theatre, grid) = (
+        read(&*sketch).unwrap(),
+        read(format!("stage = false\n{sketch}")).unwrap(),
+    );
+    for map in [&theatre, &grid] {
+        assert!(map.sections.iter().map(|section| &section.name).eq(names));
+        assert_eq!(map.sections[3].rows[1].seats[4].guid, "3-2-5");
+    }
+    let [balcony, right, left, rear] =
+        [0, 1, 2, 3].map(|at| &theatre.sections[at].rows[0].seats[2]);
+    let stage = theatre.stage.as_ref().unwrap();
+    assert_eq!(
+        [balcony.x, rear.x, (left.x + right.x) / 2.0],
+        [f64::from(stage.x); 3]
+    );
+    assert!(left.x < right.x && left.y == right.y);
+    assert!([stage.y.into(), left.y, rear.y, balcony.y].is_sorted_by(|a, b| a < b));
+    assert_eq!(grid.stage, None);
+    assert_eq!(
+        read(include_str!("../../assets/plans/festival.toml"))
+            .unwrap()
+            .stage,
+        None
+    );
+}
+
+#[test]
+fn section_has_letters_bands_and_wheelchair_places() {
+    let map = read(
+        "stage = 'Altar'\n[[section]]\nname = 'Nave'\nrows = 3\nseats = 5\nfirst_row = 'y'\nskip_rows = ['Z']\n\
+         numbering = 'odd-even'\naisle_after = [2, 4]\nbands = [{ category = 'Top', rows = 'Y-AA' }]\n\
+         wheelchair = 'Y/5'\ncompanion = ['y/3']",
+    )
+    .unwrap();
+    let rows = &map.sections[0].rows;
+    assert!(
+        rows.iter()
+            .map(|row| (&*row.label, row.seats[0].category))
+            .eq([("Y", 0), ("AA", 0), ("AB", 1)])
+    );
+    let seats = &rows[0].seats;
+    assert!(
+        seats
+            .iter()
+            .map(|seat| &seat.number)
+            .eq(["5", "3", "1", "2", "4"])
+    );
+    assert!(
+        seats[0].accessible && seats[1].companion && seats[1].aisle_after && seats[3].aisle_after
+    );
+    assert!(
+        map.categories
+            .iter()
+            .map(|band| &band.name)
+            .eq(["Top", "Nave"])
+    );
+    assert_eq!(map.stage.unwrap().label, "Altar");
 }

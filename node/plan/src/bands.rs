@@ -1,0 +1,31 @@
+//! Collects the price categories of a sketch or a seat list, in the order in which they appear.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use crate::model::Category;
+
+const COLOURS: [&str; 6] = [
+    "#a3262a", "#d1843b", "#7a5195", "#4c8f8b", "#3b6ea5", "#6b7a2f",
+];
+
+#[derive(Default)]
+pub struct Bands {
+    pub declared: Vec<Category>,
+    known: HashMap<String, Arc<str>>,
+}
+
+impl Bands {
+    /// Declares a category, unless it is there in any case, and returns its name.
+    pub fn declare(&mut self, name: &str) -> Arc<str> {
+        let known = self.known.entry(name.to_lowercase()).or_insert_with(|| {
+            let color = COLOURS[self.declared.len() % COLOURS.len()].into();
+            self.declared.push(Category {
+                name: name.to_owned(),
+                color,
+            });
+            name.into()
+        });
+        Arc::clone(known)
+    }
+}

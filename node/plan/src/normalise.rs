@@ -1,0 +1,199 @@
+//! Writes into a plan all that reading it infers, so that an editor has nothing to guess.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use domain::ids::SeatRef;
+use proto::channel::v1::SeatMap;
+
+use crate::convention::{self, Marks};
+use crate::model::{Category, Plan, Point, Seat};
+use crate::report::Report;
+use crate::{Imported, Options, PlanFault, adjacency, convert, export, identity, parse, stage};
+
+/// A plan whose seats are in order and have unique IDs, and whose aisles, stage and categories are explicit.
+#[derive(Debug, Default)]
+pub struct Normalised {
+    pub plan: Plan,
+    pub seat_map: SeatMap,
+    pub report: Report,
+}
+
+/// Reads a plan like `read`, but also accepts one that has no places yet.
+pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanFault> {
+    let (mut plan, warnings) = parse::parse(bytes, options.seats_max)?;
+    let Imported {
+        seat_map,
+        blocked,
+        report,
+        ..
+    } = match convert::convert(&plan, warnings, options) {
+        Err(PlanFault::Empty) => {
+            return Ok(Normalised {
+                plan,
+                ..Normalised::default()
+            });
+        }
+        other => other?,
+    };
+    let mut ids = identity::identify(&plan, true, &mut Report::default())?.into_iter();
+    let blocked: BTreeSet<SeatRef> = blocked.into_iter().collect();
+    let band = |index: u32| &seat_map.categories[index as usize];
+    let mut marked = BTreeMap::new();
+    let mut sections = (0..=u16::MAX).zip(&seat_map.sections);
+    for zone in &mut plan.zones {
+        zone.rows.retain(|row| !row.seats.is_empty());
+        if !zone.rows.is_empty()
+            && let Some((section, resolved)) = sections.next()
+        {
+            let mut place = SeatRef { section, seat: 0 };
+            for (row, resolved) in zone.rows.iter_mut().zip(&resolved.rows) {
+                let mut listed: HashMap<String, Seat> = row
+                    .seats
+                    .drain(..)
+                    .zip(&mut ids)
+                    .map(|(seat, id)| (id, seat))
+                    .collect();
+                for read in &resolved.seats {
+                    let mut seat = listed.remove(&read.guid).unwrap_or_default();
+                    if report.duplicate_ids > 0 {
+                        (seat.seat_guid, seat.uuid) = (read.guid.clone(), None);
+                    }
+                    let marks = Marks::new(export::attributes(read), blocked.contains(&place));
+                    seat.category = marks.apply(&band(read.category).name).into();
+                    if *seat.category != band(read.category).name {
+                        marked.insert(seat.category.clone(), read.category);
+                    }
+                    seat.aisle_after = Some(read.aisle_after && !listed.is_empty());
+                    row.seats.push(seat);
+                    place.seat += 1;
+                }
+            }
+        }
+        let texts = zone.areas.iter_mut().filter_map(|area| area.text.as_mut());
+        for (text, (_, read)) in texts
+            .filter(|text| convention::standing(&text.text).is_some())
+            .zip(&mut sections)
+        {
+            text.text =
+                convention::standing_text(&read.name, read.capacity, &band(read.category).name);
+        }
+    }
+    let plain = seat_map
+        .categories
+        .iter()
+        .map(|band| (band.name.as_str(), band));
+    let all = plain.chain(marked.iter().map(|(name, index)| (&**name, band(*index))));
+    plan.categories = all
+        .map(|(name, band)| Category {
+            name: name.into(),
+            color: band.color.clone(),
+        })
+        .collect();
+    mark_stage(&mut plan, &report.stage);
+    Ok(Normalised {
+        plan,
+        seat_map,
+        report,
+    })
+}
+
+fn mark_stage(plan: &mut Plan, found: &stage::Stage) {
+    let centre = Point {
+        x: found.x,
+        y: found.y,
+    };
+    let index = stage::areas(plan).position(|(zone, area)| {
+        let labels = [stage::text_of(area), &zone.name].map(|label| Some(stage::short(label)));
+        stage::centre_of(zone, area) == centre && labels.contains(&found.label)
+    });
+    for (at, area) in plan
+        .zones
+        .iter_mut()
+        .flat_map(|zone| &mut zone.areas)
+        .enumerate()
+    {
+        area.stage = index == Some(at);
+    }
+}
+
+impl Plan {
+    /// Removes the fields that pretix does not accept, and makes the size whole numbers.
+    pub fn for_pretix(mut self) -> Plan {
+        let spacings = self
+            .zones
+            .iter()
+            .flat_map(|zone| &zone.rows)
+            .flat_map(|row| {
+                adjacency::spacings(&Vec::from_iter(row.seats.iter().map(|seat| seat.position)))
+            });
+        // With pretix's default radius of 10, closer seats would overlap.
+        let radius = adjacency::pitch(spacings)
+            .filter(|pitch| *pitch < 20.0)
+            .map(|pitch| (pitch * 40.0).round() / 100.0);
+        for zone in &mut self.zones {
+            zone.areas.iter_mut().for_each(|area| area.stage = false);
+            for seat in zone.rows.iter_mut().flat_map(|row| &mut row.seats) {
+                (seat.aisle_after, seat.radius) = (None, seat.radius.or(radius));
+            }
+        }
+        (self.size.width, self.size.height) = (self.size.width.ceil(), self.size.height.ceil());
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{bowl, read, theatre, write};
+
+    #[test]
+    fn normalised_plan_reads_as_the_original_without_deduplication() {
+        let mut untidy = theatre();
+        let seats = &mut untidy.zones[1].rows[0].seats;
+        seats.swap(1, 5);
+        seats[2].seat_guid = seats[3].seat_guid.clone();
+        seats[4].category = "Undeclared [Blocked, wheelchair]".into();
+        let dedupe = Options {
+            dedupe: true,
+            ..Options::default()
+        };
+        for json in [untidy.to_json(), bowl(2_000).to_json()] {
+            let (first, plan) = (
+                read(&json, &dedupe).unwrap(),
+                normalise(&json, &dedupe).unwrap().plan,
+            );
+            assert_eq!(
+                stage::areas(&plan).filter(|(_, area)| area.stage).count(),
+                1
+            );
+            for json in [plan.to_json(), plan.for_pretix().to_json()] {
+                let again = read(&json, &Options::default()).unwrap();
+                assert_eq!(
+                    (&again.venue, &again.blocked),
+                    (&first.venue, &first.blocked)
+                );
+                assert_eq!(again.seat_map.sections, first.seat_map.sections);
+                assert!(again.report.warnings.is_empty());
+            }
+        }
+    }
+
+    #[test]
+    fn explicit_aisles_and_stage_override_the_guesses() {
+        let mut plan = theatre();
+        let seats = &mut plan.zones[1].rows[0].seats;
+        seats.swap(3, 6);
+        seats[1].aisle_after = Some(true);
+        let listed = seats[3].seat_number.clone();
+        crate::auditorium::add_stage(&mut plan, "Altar");
+        let map = read(&plan.to_json(), &Options::default()).unwrap().seat_map;
+        let seats = &map.sections[0].rows[0].seats;
+        assert!((0..seats.len() - 1).all(|at| seats[at].aisle_after == (at == 1)));
+        assert_eq!(
+            (&seats[3].number, &*map.stage.as_ref().unwrap().label),
+            (&listed, "Altar")
+        );
+        let copy = read(&write(&map), &Options::default()).unwrap().seat_map;
+        assert_eq!(copy.sections, map.sections);
+    }
+}

@@ -1,0 +1,221 @@
+//! Draws a plan from a spreadsheet that lists seats. See `docs/reference/seating-plans.md`.
+
+mod cells;
+mod positions;
+
+use std::collections::HashMap;
+
+use self::cells::{Fault, ID, SEAT, X};
+use crate::auditorium::standing_area;
+use crate::bands::Bands;
+use crate::model::{Plan, Row, Seat, Zone};
+use crate::{Options, PlanFault, normalise};
+
+/// The key of each column, and other headings that mean it.
+#[rustfmt::skip] // A table.
+pub const COLUMNS: [(&str, &[&str]); 9] = [
+    ("section", &["section name", "zone", "block", "area", "sector", "bereich", "区域", "分区"]),
+    ("row", &["row name", "row number", "row no", "row label", "table", "reihe", "rangée", "fila", "排", "排号"]),
+    ("seat", &["seats", "seat number", "seat numbers", "seat no", "number", "platz", "sitz", "siège", "座位", "座位号", "座号"]),
+    ("category", &["price band", "band", "price category", "price level", "price zone", "kategorie", "票档"]),
+    ("kind", &["seat type", "attributes", "wheelchair", "accessible", "accessibility", "座位类型"]),
+    ("places", &["capacity", "standing", "standing places", "容量"]),
+    ("x", &["x position", "pos x"]),
+    ("y", &["y position", "pos y"]),
+    ("id", &["seat id", "seat guid", "guid"]),
+];
+
+const SECTIONS_MAX: usize = 5_000;
+/// The errors that one message names.
+const ERRORS_SHOWN: usize = 10;
+
+/// A row of the spreadsheet, with its cells in the order of `COLUMNS`.
+#[derive(Clone, Debug, Default)]
+pub struct Line {
+    pub number: u32,
+    pub cells: [String; 9],
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LineError {
+    /// 0 if the error concerns the whole list.
+    pub line: u32,
+    pub column: &'static str,
+    pub message: String,
+}
+
+/// Returns the normalised plan, or an error for each line that has one.
+pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
+    let error = |line, (column, message): Fault| LineError {
+        line,
+        column: COLUMNS[column].0,
+        message,
+    };
+    let of_all = |message: String| vec![error(0, (SEAT, message))];
+    let (mut list, mut errors, options) = (List::default(), Vec::new(), Options::default());
+    for line in lines {
+        errors.extend(list.add(line).err().map(|fault| error(line.number, fault)));
+        if list.listed > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
+            return Err(of_all(format!(
+                "a seat list can have at most {SECTIONS_MAX} sections and {} seats",
+                options.seats_max
+            )));
+        }
+    }
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+    if list.zones.is_empty() {
+        return Err(of_all("the list has no seats".into()));
+    }
+    let mut plan = Plan {
+        name: format!("{name:.100}"),
+        categories: list.bands.declared,
+        zones: list.zones,
+        ..Plan::default()
+    };
+    if list.has_positions == Some(true) {
+        positions::scale(&mut plan);
+    } else {
+        positions::invent(&mut plan);
+    }
+    let read = normalise(&plan.to_json(), &options);
+    read.map(|read| read.plan)
+        .map_err(|fault| of_all(fault.to_string()))
+}
+
+/// Reads a file by its headings. Returns `None` if it is not a seat list.
+pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanFault>> {
+    let table = sheets::Table::read(file, &COLUMNS, &sheets::Options::default()).ok()?;
+    if !table.has("seat") && !table.has("places") {
+        return None;
+    }
+    let (mut lines, mut errors) = (Vec::new(), Vec::new());
+    for row in table.rows() {
+        match row.fault() {
+            Some(message) => errors.push((row.number, message)),
+            None => lines.push(Line {
+                number: row.number,
+                cells: COLUMNS.map(|(key, _)| row.text(key).to_owned()),
+            }),
+        }
+    }
+    match draw("", &lines) {
+        Ok(plan) if errors.is_empty() => return Some(Ok(plan)),
+        Ok(_) => {}
+        Err(more) => errors.extend(more.into_iter().map(|error| (error.line, error.message))),
+    }
+    errors.sort_unstable();
+    let shown = errors
+        .iter()
+        .take(ERRORS_SHOWN)
+        .map(|(line, message)| match line {
+            0 => message.clone(),
+            _ => format!("line {line}: {message}"),
+        });
+    let rest =
+        (errors.len() > ERRORS_SHOWN).then(|| format!("and {} more", errors.len() - ERRORS_SHOWN));
+    let what = Vec::from_iter(shown.chain(rest)).join("; ");
+    Some(Err(PlanFault::Invalid {
+        place: "seat list".into(),
+        what,
+    }))
+}
+
+/// The lines so far. Names are looked up in lower case.
+#[derive(Default)]
+struct List {
+    zones: Vec<Zone>,
+    bands: Bands,
+    sections: HashMap<String, usize>,
+    rows: HashMap<(usize, String), usize>,
+    /// The line that lists each seat, and each ID.
+    seats: HashMap<(usize, usize, String), u32>,
+    ids: HashMap<String, u32>,
+    /// Includes the seats of lines with errors.
+    listed: usize,
+    has_positions: Option<bool>,
+    /// A blank section or row repeats the one above, as under a merged cell.
+    above: (String, String),
+}
+
+impl List {
+    fn add(&mut self, line: &Line) -> Result<(), Fault> {
+        let entry = cells::read(line, &mut self.above)?;
+        self.listed += entry.seats.len();
+        let section = *self
+            .sections
+            .entry(entry.section.to_lowercase())
+            .or_insert(self.zones.len());
+        if section == self.zones.len() {
+            self.zones.push(Zone {
+                name: entry.section,
+                ..Zone::default()
+            });
+        }
+        let zone = &mut self.zones[section];
+        if !zone.areas.is_empty() || entry.places.is_some() && !zone.rows.is_empty() {
+            return Err((
+                cells::SECTION,
+                "a standing area needs a section name of its own".into(),
+            ));
+        }
+        let band = self.bands.declare(if entry.category.is_empty() {
+            &zone.name
+        } else {
+            &entry.category
+        });
+        if let Some(places) = entry.places {
+            zone.areas.push(standing_area(&zone.name, places, &band));
+            return Ok(());
+        }
+        if *self.has_positions.get_or_insert(entry.position.is_some()) != entry.position.is_some() {
+            return Err((X, "give x and y for all seats or for none".into()));
+        }
+        let row = *self
+            .rows
+            .entry((section, entry.row.to_lowercase()))
+            .or_insert(zone.rows.len());
+        if row == zone.rows.len() {
+            zone.rows.push(Row {
+                row_number: entry.row,
+                ..Row::default()
+            });
+        }
+        for number in entry.seats {
+            if let Some(other) = self
+                .seats
+                .insert((section, row, number.to_lowercase()), line.number)
+            {
+                return Err((
+                    SEAT,
+                    format!(
+                        "seat {number} of this row is also in line {other}: remove one of them"
+                    ),
+                ));
+            }
+            let id = if entry.id.is_empty() {
+                format!("{section}-{}-{}", row + 1, zone.rows[row].seats.len() + 1)
+            } else {
+                entry.id.clone()
+            };
+            if let Some(other) = self.ids.insert(id.clone(), line.number) {
+                return Err((
+                    ID,
+                    format!("this ID is also in line {other}: each seat needs its own"),
+                ));
+            }
+            zone.rows[row].seats.push(Seat {
+                seat_guid: id,
+                seat_number: number,
+                position: entry.position.unwrap_or_default(),
+                category: entry.marks.apply(&band).into(),
+                ..Seat::default()
+            });
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,194 @@
+//! Reads the cells of one line of a seat list.
+
+use super::Line;
+use crate::convention::{Marks, mentions_wheelchair};
+use crate::model::Point;
+
+/// Positions in `COLUMNS`.
+pub const SECTION: usize = 0;
+pub const SEAT: usize = 2;
+const KIND: usize = 4;
+const PLACES: usize = 5;
+pub const X: usize = 6;
+pub const ID: usize = 8;
+
+/// Two names must fit the text of a standing area.
+const CHARS_MAX: usize = 80;
+const RANGE_MAX: u32 = 1_000;
+
+/// A column, and what is wrong with its cell.
+pub type Fault = (usize, String);
+
+#[derive(Default)]
+pub struct Entry {
+    pub section: String,
+    pub row: String,
+    pub seats: Vec<String>,
+    pub category: String,
+    pub marks: Marks,
+    /// The capacity, if this is a standing area.
+    pub places: Option<u32>,
+    pub position: Option<Point>,
+    pub id: String,
+}
+
+/// `above` has the section and row of the previous line.
+pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
+    let is_unfit = |cell: &String| {
+        cell.chars().nth(CHARS_MAX).is_some()
+            || cell
+                .chars()
+                .any(|it| !it.is_whitespace() && units::text::is_forbidden(it))
+    };
+    if let Some(column) = line.cells.iter().position(is_unfit) {
+        return Err((
+            column,
+            format!("a cell can have at most {CHARS_MAX} characters, and no control characters"),
+        ));
+    }
+    let [section, mut row, mut seat, category, kind, places, x, y, id] = line
+        .cells
+        .each_ref()
+        .map(|cell| Vec::from_iter(cell.split_whitespace()).join(" "));
+    if !section.is_empty() && section != above.0 {
+        *above = (section, String::new());
+    }
+    let section = if above.0.is_empty() {
+        "Hall".into()
+    } else {
+        above.0.clone()
+    };
+    let entry = Entry {
+        section,
+        category,
+        id,
+        ..Entry::default()
+    };
+    if seat.is_empty() {
+        if places.is_empty() || !row.is_empty() {
+            return Err((
+                SEAT,
+                "the seat is missing: enter a number, or a range such as 1-20".into(),
+            ));
+        }
+        let why = || {
+            (
+                PLACES,
+                "the capacity must be a whole number, at least 1".into(),
+            )
+        };
+        return Ok(Entry {
+            places: Some(capacity(&places).ok_or_else(why)?),
+            ..entry
+        });
+    }
+    if !row.is_empty() {
+        above.1.clone_from(&row);
+    } else if !above.1.is_empty() {
+        row.clone_from(&above.1);
+    } else if let Some(at @ 1..) = seat.find(|it: char| it.is_ascii_digit()) {
+        // A12 is seat 12 of row A.
+        row = seat[..at].trim_end_matches([' ', '-', '/']).into();
+        seat = seat.replace(&seat[..at], "");
+    }
+    let (seats, position) = (numbers(&seat)?, position(&x, &y)?);
+    if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
+        return Err((
+            SEAT,
+            "a range of seats cannot have one position or ID: list each seat".into(),
+        ));
+    }
+    let row = if row.is_empty() { "1".into() } else { row };
+    Ok(Entry {
+        row,
+        seats,
+        position,
+        marks: marks(&kind)?,
+        ..entry
+    })
+}
+
+/// Accepts separators of thousands.
+fn capacity(text: &str) -> Option<u32> {
+    let groups = Vec::from_iter(text.split([',', '.', ' ', '\'']));
+    let is_grouped = groups[1..].iter().all(|group| group.len() == 3);
+    groups
+        .concat()
+        .parse()
+        .ok()
+        .filter(|places| is_grouped && *places > 0)
+}
+
+/// Expands `1-4, 7`. Anything else is one seat's label.
+fn numbers(text: &str) -> Result<Vec<String>, Fault> {
+    let mut seats = Vec::new();
+    for part in text
+        .split([',', ';', '，', '、'])
+        .map(str::trim)
+        .filter(|part| !part.is_empty())
+    {
+        let ends = part
+            .split_once(['-', '–', '~'])
+            .or_else(|| part.split_once(" to "));
+        match ends.map(|(first, last)| (first.trim().parse::<u32>(), last.trim().parse::<u32>())) {
+            Some((Ok(first), Ok(last))) if first.abs_diff(last) >= RANGE_MAX => {
+                return Err((SEAT, format!("a range can have at most {RANGE_MAX} seats")));
+            }
+            Some((Ok(first), Ok(last))) if first <= last => {
+                seats.extend((first..=last).map(|it| it.to_string()))
+            }
+            Some((Ok(first), Ok(last))) => {
+                seats.extend((last..=first).rev().map(|it| it.to_string()))
+            }
+            _ => seats.push(part.to_owned()),
+        }
+    }
+    Ok(seats)
+}
+
+fn position(x: &str, y: &str) -> Result<Option<Point>, Fault> {
+    if x.is_empty() && y.is_empty() {
+        return Ok(None);
+    }
+    let read = |column: usize, text: &str| {
+        let number = text
+            .replace(',', ".")
+            .parse()
+            .ok()
+            .filter(|number: &f64| number.abs() <= 1e6);
+        number.ok_or_else(|| {
+            (
+                column,
+                "x and y must be numbers between -1000000 and 1000000".to_owned(),
+            )
+        })
+    };
+    Ok(Some(Point {
+        x: read(X, x)?,
+        y: read(X + 1, y)?,
+    }))
+}
+
+/// A yes means a wheelchair place, because such a column is usually headed so.
+fn marks(text: &str) -> Result<Marks, Fault> {
+    text.split([',', ';', '，', '、']).try_fold(Marks::default(), |all, part| {
+        let folded = units::text::fold(part);
+        let is = |words: &str| words.split(' ').any(|word| folded == word);
+        let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
+        let is_plain = is("no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通");
+        let mark = if folded.is_empty() || is_plain {
+            Marks::default()
+        } else if has("companion carer begleit 陪同") {
+            Marks::COMPANION
+        } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
+            Marks::WHEELCHAIR
+        } else if has("restricted obstructed limited sicht 视线 视野") {
+            Marks::RESTRICTED_VIEW
+        } else if has("blocked notforsale gesperrt 锁定 不可售") {
+            Marks::BLOCKED
+        } else {
+            return Err((KIND, format!("{part:?} is not a kind of seat: use wheelchair, companion, restricted view or blocked")));
+        };
+        Ok(all | mark)
+    })
+}
