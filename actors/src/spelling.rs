@@ -66,9 +66,12 @@ impl Speller {
                 options = self.options(sale, change.wishes?)?;
                 change.wishes = Some(&options);
             }
-            Command::Service(service) => {
-                respell_service(sale, request.partner, service, record)?;
-            }
+            Command::Service(service) => match &mut **service {
+                Service::HoldHouseSeats { options, .. } => {
+                    **options = self.options(sale, options)?
+                }
+                other => respell_service(sale, request.partner, other, record)?,
+            },
             _ => return None,
         }
         record::respelled(record, &request, &[])
@@ -175,7 +178,10 @@ fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
-        kind => matches!(kind, ChangeHold | DescribeOrder | JoinGroup),
+        kind => matches!(
+            kind,
+            ChangeHold | HoldHouseSeats | DescribeOrder | JoinGroup
+        ),
     })
 }
 

@@ -11,6 +11,7 @@ mod change;
 mod deadlines;
 mod ended;
 mod holds;
+mod house;
 mod image;
 mod invariants;
 mod limits;
@@ -38,12 +39,13 @@ pub(crate) use sold::{Sold, SoldNumber};
 pub use supply::{ChannelLimits, Supply};
 pub(crate) use tickets::Weight;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::bounds::FIRST_LEVEL;
 use crate::change::SeatState;
 use crate::id_table::IdTable;
-use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId};
+use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::pieces::Pieces;
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
@@ -80,6 +82,8 @@ pub(crate) struct Seating {
     ended: Ended,
     /// Purposes of blocked seats.
     purposes: Purposes,
+    /// The seats with a purpose that are held or sold: derived.
+    lent: BTreeSet<SeatRef>,
     /// Buffers that `pick` uses again. They hold nothing between two commands.
     scratch: Scratch,
 }
@@ -105,6 +109,7 @@ impl Seating {
             occupied: Vec::new(),
             ended: Ended::default(),
             purposes: Purposes::default(),
+            lent: BTreeSet::new(),
             scratch: Scratch::default(),
         };
         match seating.check_rules(&seating.rules) {

@@ -361,7 +361,10 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::refunds())
                     .chain(services::promo_codes())
                     .chain(services::contacts())
-                    .chain(services::waiting()),
+                    .chain(services::imports())
+                    .chain(services::waiting())
+                    .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
+                    .chain([services::house_seats()]),
             );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))

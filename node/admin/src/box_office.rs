@@ -76,6 +76,7 @@ impl Admin {
         by: &Operator,
         key: IdempotencyKey,
         request: PlaceHoldRequest,
+        house_seats: bool,
     ) -> Answer<Cart> {
         let (event_id, (partner, channel), hold) = (request.event_id, seller(by), HoldId(key.0));
         let replica = self.leading_replica(event_id)?;
@@ -100,6 +101,10 @@ impl Admin {
                     .collect();
                 Problem::bad_request(faults.join("; "))
             })?;
+        if house_seats {
+            record = self.allow_house_seats(by, event_id, &record).await?;
+        }
+        self.add_house_box_office(by).await?;
         let map = self.seat_names(&replica).await?;
         self.decide(event_id, key, record.into())
             .await

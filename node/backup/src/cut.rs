@@ -174,6 +174,13 @@ impl Seen {
             {
                 self.wishes.insert((event, ask.hold), wishes.clone());
             }
+            if record::kind_number(bytes) == CommandKind::HoldHouseSeats as u8
+                && let Ok(request) = record::decode(bytes, &mut scratch)
+                && let Command::Service(service) = request.command
+                && let Service::HoldHouseSeats { hold, options, .. } = *service
+            {
+                self.wishes.insert((event, hold), *options);
+            }
             if record::kind_number(bytes) == CommandKind::ChangeHold as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::ChangeHold(change) = request.command
@@ -195,6 +202,10 @@ impl Seen {
                     match change.change {
                         Some(Change::RevokeKey(revoke)) => {
                             self.revoked.insert(revoke.key_id);
+                        }
+                        // The earlier password or roles must not come back.
+                        Some(Change::ReplaceKey(replace)) => {
+                            self.revoked.extend(replace.after.map(|key| key.key_id));
                         }
                         Some(Change::PutRelease(put)) => self.releases.push(put),
                         _ => {}

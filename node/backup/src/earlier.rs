@@ -14,7 +14,7 @@ use domain::vault::VaultState;
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, unpack};
-use crate::reapply::{Choices, Recording, loses_blocks, vacated};
+use crate::reapply::{Choices, Recording, loses_blocks, redraw};
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
 pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
@@ -63,11 +63,12 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
         },
         now_ms: last.now_ms,
         level: last.level,
-        planes: vacated(&last.planes),
+        planes: last.planes,
         purposes: last.purposes,
         note: last.note,
         ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
     };
+    redraw(&mut state);
     state.feed.trials = last.feed.trials;
     state.prices.lists = last.prices.lists;
     state.prices.codes = last.prices.codes;

@@ -29,10 +29,10 @@ use proto::log::v1 as log;
 
 use self::record::Versions;
 
-pub(crate) use self::seats::{loses_blocks, vacated};
+pub(crate) use self::seats::{loses_blocks, redraw};
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
-pub const KEPT_FOR: &str = "lost order ";
+pub const KEPT_FOR: &str = domain::Purpose::LOST_ORDER;
 
 /// The limit of a recording after decompression.
 const RECORDING_BYTES_MAX: u64 = 1 << 30;

@@ -60,11 +60,13 @@ async fn tariff(call: Call) -> Response {
 
 async fn hold(call: Call) -> Response {
     let (key, by) = (call.key, call.operator()?);
-    let request = call
-        .json::<CounterHold>()?
-        .into_request(call.number("event_id")?, key)?;
-    call.answer(move |admin| async move { admin.hold_at_counter(&by, key, request).await })
-        .await
+    let body = call.json::<CounterHold>()?;
+    let house_seats = body.house_seats;
+    let request = body.into_request(call.number("event_id")?, key)?;
+    call.answer(
+        move |admin| async move { admin.hold_at_counter(&by, key, request, house_seats).await },
+    )
+    .await
 }
 
 async fn sell(call: Call) -> Response {

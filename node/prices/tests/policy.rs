@@ -9,6 +9,7 @@ mod festival;
 mod files;
 mod groups;
 mod house;
+mod house_seats;
 mod month;
 mod museum;
 mod on_sale;

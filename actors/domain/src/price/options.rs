@@ -81,6 +81,9 @@ pub struct TicketChoice {
     pub count: u16,
 }
 
+stored!(PurchaseOptions: tickets codes member total_max trip);
+stored!(TicketChoice: kind count);
+
 stored_as! {
     Word: |text| text.as_str().to_owned(), word(text);
 }

@@ -27,7 +27,11 @@ impl Sale {
         if self.due_ms <= self.now_ms {
             self.pass_time(request, changes);
         }
+        let first = changes.len();
         let outcome = self.answer(request, changes);
+        if self.seating.has_lent_seats() {
+            self.recall_house_seats(first, changes);
+        }
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
         }
@@ -40,8 +44,12 @@ impl Sale {
     /// What log time alone does.
     fn pass_time(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
         self.changing = true;
+        let first = changes.len();
         if !planted(Bug::OnlySweepsExpire) || request.command == Command::ExpireHolds {
             self.expire_due(changes);
+        }
+        if self.seating.has_lent_seats() {
+            self.recall_house_seats(first, changes);
         }
         self.pass_room_time(changes);
         self.open_with_window(changes);

@@ -96,7 +96,18 @@ impl Sale {
         (self.due_ms < u64::MAX).then_some(self.due_ms)
     }
 
-    /// What blocked seats are kept for, sorted by name.
+    /// Works like `purposes`, without the house seats that are held or sold.
+    pub fn blocked_by_purpose(&self) -> Vec<Purpose> {
+        let blocked = self.purposes().iter().map(|purpose| Purpose {
+            name: purpose.name.clone(),
+            seats: self.seating.without_lent(&purpose.seats),
+        });
+        blocked
+            .filter(|purpose| !purpose.seats.is_empty())
+            .collect()
+    }
+
+    /// What blocked seats are kept for, sorted by name. A house seat keeps its purpose while it is held or sold.
     pub fn purposes(&self) -> &[Purpose] {
         self.seating.purposes()
     }

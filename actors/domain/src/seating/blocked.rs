@@ -87,10 +87,10 @@ impl Seating {
 
     /// Finds the seats that are kept for a purpose; none are as good as any.
     pub(crate) fn kept_for(&self, purpose: &str) -> Found {
-        let runs = self.purposes.seats(purpose).to_vec();
+        let runs = self.purposes.seats(purpose);
         Found {
-            seats: seats_of(&runs).collect(),
-            runs,
+            seats: seats_of(runs).collect(),
+            runs: self.without_lent(runs),
         }
     }
 
@@ -102,6 +102,8 @@ impl Seating {
     /// Takes seats off sale, for a purpose if there is one. Returns those that were on sale.
     pub(crate) fn block(&mut self, found: Found, purpose: Option<&str>) -> Vec<SeatRun> {
         self.shift_all(&found.runs, SeatState::Free, SeatState::Blocked);
+        self.lent
+            .retain(|seat| found.seats.binary_search(seat).is_err());
         if let Some(purpose) = purpose {
             self.purposes.put(purpose, &found.seats);
         }
@@ -111,6 +113,8 @@ impl Seating {
     /// Puts blocked seats on sale again, and returns them.
     pub(crate) fn unblock(&mut self, found: Found) -> Vec<SeatRun> {
         self.shift_all(&found.runs, SeatState::Blocked, SeatState::Free);
+        self.lent
+            .retain(|seat| found.seats.binary_search(seat).is_err());
         self.purposes.forget(&found.seats);
         found.runs
     }

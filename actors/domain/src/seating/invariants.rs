@@ -72,19 +72,28 @@ impl Seating {
         claim("sold tickets are counted", is_counted, format!("{tickets}"));
     }
 
-    /// Only blocked seats are kept for something, and each for one thing.
+    /// Only blocked or lent seats are kept for something, and each for one thing.
     fn check_purposes(&self, claim: &mut Claim<'_>) {
         let mut kept = BTreeSet::new();
         for purpose in self.purposes() {
             for seat in seats_of(&purpose.seats) {
-                let is_blocked = self.seats.state(seat) == Some(SeatState::Blocked);
+                let is_off_sale = if self.lent.contains(&seat) {
+                    self.may_be_lent(seat, purpose)
+                } else {
+                    self.seats.state(seat) == Some(SeatState::Blocked)
+                };
                 claim(
-                    "a seat with a purpose is blocked, and has one",
-                    is_blocked && kept.insert(seat),
+                    "a seat with a purpose is blocked or lent, and has one",
+                    is_off_sale && kept.insert(seat),
                     format!("{seat:?} for {:?}", purpose.name),
                 );
             }
         }
+        claim(
+            "a lent seat has a purpose",
+            self.lent.is_subset(&kept),
+            format!("{:?}", self.lent),
+        );
     }
 
     /// Held seats are those of the holds, sold ones those of what was sold, each seat with one owner.

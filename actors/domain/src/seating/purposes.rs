@@ -1,8 +1,9 @@
-//! What blocked seats are kept for: house seats, a camera platform, a sponsor. Only blocked seats have a
+//! What blocked seats are kept for: house seats, a camera platform, a sponsor. Only blocked or lent seats have a
 //! purpose, and each has one at most. It knows no command; those that block and unblock seats call it.
 
 use std::sync::Arc;
 
+use crate::after_sale::OCCUPIED;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::runs::{push_seats, seats_of};
@@ -12,6 +13,24 @@ pub struct Purpose {
     pub name: String,
     /// Sorted; never none.
     pub seats: Vec<SeatRun>,
+}
+
+impl Purpose {
+    /// The start of the name under which seats are kept for an order that a restore has lost.
+    pub const LOST_ORDER: &str = "lost order ";
+
+    /// Returns whether staff may sell these seats. They may not if the seats are kept for a buyer.
+    pub fn is_house(&self) -> bool {
+        self.name != OCCUPIED && !self.name.starts_with(Purpose::LOST_ORDER)
+    }
+
+    pub(super) fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
+        let is_before = |run: &SeatRun| {
+            (run.section, run.first.saturating_add(run.count.into())) <= (section, seat)
+        };
+        let run = self.seats.get(self.seats.partition_point(is_before));
+        run.is_some_and(|run| run.section == section && run.first <= seat)
+    }
 }
 
 /// Sorted by name. Images share it until it changes.
@@ -81,7 +100,7 @@ impl Purposes {
     }
 }
 
-fn runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
+pub(super) fn runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
     let mut runs = Vec::new();
     push_seats(sorted, &mut runs);
     runs

@@ -48,18 +48,22 @@ impl Seating {
         (in_rings || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
     }
 
-    /// Only blocked seats are kept for something.
+    /// Only blocked or lent seats are kept for something.
     pub(crate) fn restore_purposes(&mut self, purposes: Vec<Purpose>) -> bool {
         let Some(purposes) = Purposes::restore(purposes) else {
             return false;
         };
+        for purpose in purposes.all() {
+            for seat in seats_of(&purpose.seats) {
+                if self.may_be_lent(seat, purpose) {
+                    self.lent.insert(seat);
+                } else if self.seats.state(seat) != Some(SeatState::Blocked) {
+                    return false;
+                }
+            }
+        }
         self.purposes = purposes;
-        let mut kept = self
-            .purposes
-            .all()
-            .iter()
-            .flat_map(|purpose| seats_of(&purpose.seats));
-        kept.all(|seat| self.seats.state(seat) == Some(SeatState::Blocked))
+        true
     }
 
     /// Checks the shape of the planes and blocks what they say; held and sold seats are claimed by

@@ -283,7 +283,11 @@ fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Ve
             let section = run.section;
             (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
         });
-        let seats: Vec<SeatRef> = seats.filter(|seat| unnamed.remove(seat)).collect();
+        // This includes the house seats that are sold.
+        let seats: Vec<SeatRef> = seats.collect();
+        for seat in &seats {
+            unnamed.remove(seat);
+        }
         if !name.starts_with(KEPT_FOR) {
             groups.push((Some(name), seats));
         }

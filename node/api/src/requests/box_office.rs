@@ -23,6 +23,9 @@ pub struct CounterHold {
     /// Promo codes.
     #[serde(default)]
     codes: Vec<String>,
+    /// Allows seats that are blocked with a reason. They are blocked again if the hold ends unsold, or after a refund.
+    #[serde(default)]
+    pub house_seats: bool,
 }
 
 /// Tickets of one type. Specify either `seats` or `quantity`.

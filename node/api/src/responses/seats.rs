@@ -21,6 +21,9 @@ pub struct Blocked {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Kept {
     pub purpose: String,
+    /// Whether the box office can sell them. It cannot if they are kept for a buyer.
+    #[serde(default)]
+    pub house_seats: bool,
     pub seats: u64,
     pub spans: Vec<Span>,
     /// The same seats by name.

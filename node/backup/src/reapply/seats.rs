@@ -93,12 +93,28 @@ pub fn redraw(state: &mut SaleState) {
     }
     for purpose in &mut state.purposes {
         for run in std::mem::take(&mut purpose.seats) {
-            let Seated { blocked, .. } = &planes[usize::from(run.section)] else {
+            let section = usize::from(run.section);
+            let (
+                Seated {
+                    held,
+                    sold,
+                    blocked,
+                    ..
+                },
+                Seated {
+                    blocked: before, ..
+                },
+            ) = (&mut planes[section], &state.planes[section])
+            else {
                 continue;
             };
+            // A house seat that was held or sold keeps its purpose, and is blocked if nobody has it now.
+            for (word, bit) in bits(&run) {
+                blocked[word] |= bit & !(held[word] | sold[word]);
+            }
             let left = (run.first..)
                 .zip(bits(&run))
-                .filter(|(_, (word, bit))| blocked[*word] & bit != 0);
+                .filter(|(_, (word, bit))| (blocked[*word] | !before[*word]) & bit != 0);
             let left: Vec<u32> = left.map(|(seat, _)| seat).collect();
             let runs = left.chunk_by(|one, next| one + 1 == *next);
             purpose.seats.extend(runs.map(|seats| SeatRun {
