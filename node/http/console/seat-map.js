@@ -1,32 +1,43 @@
-// The live seat map: a hall that follows its sale, is moved by pointer and walked by keyboard, and has a table of its counts.
+// The console's seat maps: a preview of a hall, and the live map of a sale. The shop paints with the same renderer.
 
 import { get } from "./api.js";
+import { BlockReasons } from "./block-reasons.js";
+import { iconButton } from "./components.js";
 import { followKeys, followPointers } from "./controls.js";
-import { button, fill, h } from "./dom.js";
+import { fill, h } from "./dom.js";
 import { FREE, Hall, STATES } from "./hall.js";
 import { Painter } from "./painter.js";
 import { table } from "./table.js";
-import { number, t } from "./text.js";
+import { money, number, t } from "./text.js";
 
-/** Labels have ten times the bytes of the positions, so a larger hall gets them when somebody points at a seat. */
+/** Labels have ten times the bytes of the positions, so a larger hall gets them when somebody points or zooms. */
 const LABELLED_AT_ONCE = 5000;
+const TAKEN = "#9aa1ac";
+/** What a plan gives a category without a colour, and the colours that replace it. */
+const COLOURLESS = "#888888";
+export const PALETTE = ["#2f7ed8", "#e07b00", "#17a074", "#c2458f", "#8a63d2", "#b39700"];
+const MARKS = /** @type {const} */ (["accessible", "companion", "restricted_view"]);
 
-/** @param {Page} page @param {(seat: number) => void} onpick */
-export async function seatMap({ path, signal }, onpick) {
-  const hall = new Hall(await get(`${path}/layout?form=positions`, signal));
+/** @typedef {Awaited<ReturnType<typeof seatMap>>} SeatMap */
+/** @typedef {[string, Child, string?]} LegendEntry A state's name or a colour, what it means, and a colour for the state's sign. */
+
+/** @param {string} path The layout. @param {AbortSignal} signal
+ * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale */
+async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
+  const hall = new Hall(await get(`${path}?form=positions`, signal));
   const canvas = h("canvas", { tabindex: 0, role: "application", "aria-label": t("map.label") });
   const painter = new Painter(canvas, hall, signal, (section) => {
     const { capacity } = hall.sections[section];
-    return capacity ? `${number(capacity - hall.countsOf(section)[FREE])} / ${number(capacity)}` : "";
+    if (!capacity) return "";
+    return stateOf ? `${number(capacity - hall.countsOf(section)[FREE])} / ${number(capacity)}` : number(capacity);
   });
   const under = h("p", { class: "under", "aria-live": "polite" }, t("map.hint"));
-  const counts = h("div");
-  const details = h("details", { ontoggle: showCounts }, h("summary", {}, t("map.table")), counts);
   /** @type {Promise<void> | undefined} */
   let labelled;
+  let described = -1;
 
   function loadLabels() {
-    labelled ??= get(`${path}/layout`, signal).then((/** @type {Api["Layout"]} */ layout) => {
+    labelled ??= get(path, signal).then((/** @type {Api["Layout"]} */ layout) => {
       hall.label(layout.sections);
       painter.repaint();
     }, () => (labelled = undefined));
@@ -34,13 +45,53 @@ export async function seatMap({ path, signal }, onpick) {
   }
 
   /** @param {number} seat */
-  async function describe(seat) {
-    if (seat >= 0) await loadLabels();
+  function describe(seat) {
+    described = seat;
+    if (seat >= 0 || painter.isZoomed || hall.size <= LABELLED_AT_ONCE) loadLabels();
     const labels = hall.nameOf(seat);
-    if (!labels) return void fill(under, t("map.hint"));
-    const name = t("map.seat", labels);
-    const state = painter.chosen.has(seat) ? t("map.chosen") : t(`seat.${STATES[hall.state[seat]]}`);
-    fill(under, [name, hall.categories[hall.category[seat]]?.name, state].filter(Boolean).join(" · "));
+    const marks = MARKS.map((mark) => hall.seats[seat]?.[mark] && t(`map.mark.${mark}`));
+    const parts = labels ? [t("map.seat", labels), hall.categories[hall.category[seat]]?.name, ...marks, stateOf?.(seat)] : [t("map.hint")];
+    const text = parts.filter(Boolean).join(" · ");
+    // Screen readers would repeat a text that is written again.
+    if (under.textContent !== text) fill(under, text);
+  }
+
+  /** @param {number} seat */
+  function pick(seat) {
+    if (seat >= 0) onpick?.(seat);
+    describe(seat);
+  }
+
+  const keys = followKeys(painter, pick, describe, loadLabels);
+  followPointers(painter, pick, describe);
+  painter.onpaint = () => (onpaint?.(), describe(described));
+  describe(-1);
+  const tools = h("div", { class: "tools" },
+    iconButton("plus", t("map.in"), keys["+"]), iconButton("minus", t("map.out"), keys["-"]), iconButton("fit", t("map.fit"), keys[0]));
+  return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), under), hall, painter };
+}
+
+/** Shows a hall by price band. @param {string} path Its layout. @param {AbortSignal} signal */
+export async function hallPreview(path, signal) {
+  const { element, hall, painter } = await labelledMap(path, signal, {});
+  const [colouring, entries] = byPrice(hall);
+  painter.colouring = colouring;
+  return h("div", { class: "map-preview" }, legend(entries.slice(0, hall.categories.length)), element);
+}
+
+/** @param {Page} page @param {(seat: number) => void} onpick */
+export async function seatMap(page, onpick) {
+  const { element, hall, painter } = await labelledMap(`${page.path}/layout`, page.signal, { onpick, stateOf, onpaint: () => reasons.paint() });
+  /** @type {BlockReasons} */
+  const reasons = new BlockReasons(page, painter);
+  const counts = h("div");
+  const details = h("details", { ontoggle: showCounts }, h("summary", {}, t("map.table")), counts);
+
+  /** @param {number} seat @returns {string} */
+  function stateOf(seat) {
+    const reason = reasons.of(seat)?.purpose;
+    const state = reason ? t("map.blocked", { reason }) : t(`seat.${STATES[hall.state[seat]]}`);
+    return painter.chosen.has(seat) ? [reason && state, t("map.chosen")].filter(Boolean).join(" · ") : state;
   }
 
   function showCounts() {
@@ -48,46 +99,57 @@ export async function seatMap({ path, signal }, onpick) {
     fill(counts, details.open && table(t("map.table"), [t("column.section"), ...STATES.map((state) => `#${t(`seat.${state}`)}`)], rows()));
   }
 
-  /** @param {number} seat */
-  function pick(seat) {
-    if (seat >= 0) onpick(seat);
-    describe(seat);
-  }
-
-  const keys = followKeys(painter, pick, describe, loadLabels);
-  followPointers(painter, pick, describe);
-  if (hall.size <= LABELLED_AT_ONCE) loadLabels();
-
-  /** @param {string} sign @param {string} label @param {string} key */
-  const tool = (sign, label, key) => Object.assign(button(sign, keys[key]), { ariaLabel: label, title: label });
-  const tools = h("div", { class: "tools" }, tool("+", t("map.in"), "+"), tool("−", t("map.out"), "-"), tool("□", t("map.fit"), "0"));
+  element.classList.add("live");
+  element.append(details);
   return {
-    element: h("div", { class: "map live" }, h("div", { class: "frame" }, canvas, tools), under, details),
+    element,
     hall,
     painter,
+    reasons,
     readers: {
       /** @param {Api["Seats"]} snapshot */
       seats(snapshot) {
         hall.take(snapshot);
         painter.repaint();
+        reasons.refresh();
       },
       /** @param {Api["Changes"]} message */
       changes({ changes }) {
         hall.apply(changes, (seat) => painter.repaint(seat));
         painter.repaint(-1);
+        if (changes.some(({ from, to }) => from === "blocked" || to === "blocked")) reasons.refresh();
       },
       beat() {
+        reasons.refresh(false);
         if (!counts.contains(document.activeElement)) showCounts();
       },
     },
   };
 }
 
-/** @param {[string, Child][]} entries A state's name or a colour, and what it means. */
+/** Colours available seats by price band. The others are grey, and differ by shape.
+ * @param {Hall} hall @param {Api["Tariff"]} [tariff] @returns {[import("./painter.js").Colouring, LegendEntry[]]} */
+export function byPrice(hall, tariff) {
+  const colours = hall.categories.map(({ color }, at) => (color === COLOURLESS ? PALETTE[at % PALETTE.length] : color));
+  /** @type {LegendEntry[]} */
+  const entries = hall.categories.map(({ name }, at) => {
+    const price = tariff?.prices[at]?.find((amount) => amount !== null);
+    return [colours[at], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
+  });
+  for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), TAKEN]);
+  return [{
+    colours: [TAKEN, ...colours],
+    of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
+    ofArea: (section) => (hall.countsOf(section)[FREE] ? hall.sections[section].category + 1 : 0),
+  }, entries];
+}
+
+/** @param {LegendEntry[]} entries */
 export function legend(entries) {
-  return h("ul", { class: "legend" }, entries.map(([look, label]) => {
+  return h("ul", { class: "legend" }, entries.map(([look, label, colour]) => {
     const sign = h("i", { class: STATES.includes(look) ? look : null });
     if (!STATES.includes(look)) sign.style.backgroundColor = look;
+    if (colour) sign.style.setProperty(`--${look}`, colour);
     return h("li", {}, sign, label);
   }));
 }

@@ -4,33 +4,30 @@ import { get, getUnless, now, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { rehearse } from "../create.js";
 import { curve } from "../curve.js";
-import { bar, button, card, field, figures, fill, h, input, link, quiet, refill, select } from "../dom.js";
-import { BLOCKED, FREE, SOLD, STATES } from "../hall.js";
-import { legend, seatMap } from "../seat-map.js";
+import { bar, button, card, field, figures, fill, h, link, quiet, refill, select } from "../dom.js";
+import { SOLD, STATES } from "../hall.js";
+import { blocking, houseSeats } from "../house-seats.js";
+import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
 import { duration, moment, number, t, time } from "../text.js";
 
 const REST = "#9aa1ac";
-const CHANNELS = ["#2f7ed8", "#e07b00", "#17a074", "#c2458f", "#8a63d2", "#b39700"];
 /** From sold first to sold last. */
 const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
 
-/** @typedef {Awaited<ReturnType<typeof seatMap>>} SeatMap */
+/** @typedef {import("../seat-map.js").SeatMap} SeatMap */
 
 /** Returns the colours of a way to look at the hall, and what they mean.
- * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[import("../painter.js").Colouring | null, [string, Child][]]} */
+ * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[import("../painter.js").Colouring | null, import("../seat-map.js").LegendEntry[]]} */
 function colouring(by, { hall }, { runs }) {
   /** @param {string[]} colours @param {string[]} names @param {(seat: number) => number} of Less than 0 is the rest. @param {string} rest
    * @returns {ReturnType<typeof colouring>} */
   const made = (colours, names, of, rest) =>
     [{ colours: [REST, ...colours], of: (seat) => of(seat) + 1 }, [...colours, REST].map((colour, at) => [colour, names[at] ?? rest])];
-  if (by === "price") {
-    const colours = hall.categories.map(({ color }, at) => (/^#[0-9a-f]{6}$/i.test(color) ? color : CHANNELS[at % CHANNELS.length]));
-    return made(colours, hall.categories.map(({ name }) => name), (seat) => (hall.state[seat] === FREE ? hall.category[seat] : -1), t("map.taken"));
-  }
+  if (by === "price") return byPrice(hall);
   if (by === "channel") {
     const channels = [...new Set(runs.map((run) => run[3]))].sort((a, b) => a - b);
     const names = channels.map((channel) => (channel ? `${t("column.channel")} ${channel}` : t("house")));
-    return made(channels.map((_, at) => CHANNELS[at % CHANNELS.length]), names, (seat) => channels.indexOf(hall.channel[seat]), t("map.unsold"));
+    return made(channels.map((_, at) => PALETTE[at % PALETTE.length]), names, (seat) => channels.indexOf(hall.channel[seat]), t("map.unsold"));
   }
   if (by === "time") {
     // Fifths of the sales, not of the time: a rush is over in a minute and its tail takes weeks.
@@ -60,40 +57,19 @@ function phaseButtons(page, phase, hasRoom) {
   ];
 }
 
-/** Blocks or frees the seats that were picked on the map. @param {Page} page @param {SeatMap} map @param {() => void} done */
-function blockButtons({ path }, { hall, painter }, done) {
-  /** @param {number} state */
-  const picked = (state) => [...painter.chosen].filter((seat) => hall.state[seat] === state).map((seat) => hall.locate(seat));
-  const [free, blocked] = [picked(FREE), picked(BLOCKED)];
-  const block = () => ask(t("block", { count: free.length }), input(t("block.purpose"), "purpose", { required: true }, t("block.purpose.hint")),
-    ({ purpose }, key) => send("POST", `${path}/block`, { seats: free, purpose }, key).then(done));
-  return [
-    free.length > 0 && button(t("block", { count: free.length }), block, "primary"),
-    blocked.length > 0 && action(t("unblock", { count: blocked.length }), (key) => send("POST", `${path}/unblock`, { seats: blocked }, key).then(done)),
-    painter.chosen.size > 0 ? button(t("block.none"), done) : quiet(t("block.hint")),
-  ];
-}
-
 /** @param {Page} page */
 export async function open(page) {
   const { path, signal, zone, may } = page;
-  const [counts, actions, meaning, picking, room] = [h("div", { class: "live" }), bar(), h("div"), bar(), h("div", { class: "live" })];
-  const map = await seatMap(page, (seat) => {
-    const { chosen } = map.painter;
-    if (!may("events:manage")) return;
-    if (!chosen.delete(seat) && [FREE, BLOCKED].includes(map.hall.state[seat])) chosen.add(seat);
-    showPicked();
-  });
-  function showPicked() {
-    fill(picking, may("events:manage") && blockButtons(page, map, () => (map.painter.chosen.clear(), showPicked())));
-    map.painter.repaint();
-  }
+  const [counts, actions, meaning, room] = [h("div", { class: "live" }), bar(), h("div"), h("div", { class: "live" })];
+  const map = await seatMap(page, (seat) => picking?.pick(seat));
+  /** @type {ReturnType<typeof blocking> | null} */
+  const picking = may("events:manage") && map.hall.size ? blocking(page, map) : null;
 
   /** @type {Api["SeatSales"]} */
   let sales = await get(`${path}/seat-sales`, signal);
   let [event, salesAt] = [page.event, now()];
   const ways = ["state", "price", "channel", "time"].map((way) => [way, t(`map.by.${way}`)]);
-  const by = select({ onchange: () => recolour().catch(() => {}) }, ways, page.params.by);
+  const by = select({ onchange: () => recolour().catch(() => {}) }, ways, page.params.by ?? (event.phase === "announced" ? "price" : "state"));
   async function recolour() {
     if (["channel", "time"].includes(by.value)) {
       salesAt = now();
@@ -147,13 +123,13 @@ export async function open(page) {
     },
   });
   show();
-  showPicked();
   await recolour();
   return [
     event.note && h("p", { class: "note" }, event.note),
     h("div", { class: "bar spread" }, counts, actions),
     h("div", { class: "split" },
-      card(null, h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning), map.element, picking),
-      h("div", { class: "stack" }, card(t("places.sold"), h("div", { class: "live" }, soldCurve.element), may("money:read") && link(t("page.reports"), `${page.href}/reports`)), waitingCard)),
+      card(null, h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning), map.element, picking?.element),
+      h("div", { class: "stack" }, card(t("places.sold"), h("div", { class: "live" }, soldCurve.element), may("money:read") && link(t("page.reports"), `${page.href}/reports`)),
+        waitingCard, map.hall.size > 0 && houseSeats(page, map))),
   ];
 }

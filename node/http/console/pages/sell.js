@@ -5,8 +5,9 @@ import { Problem, get, getUnless, newKey, send } from "../api.js";
 import { form, isUnknown, ofRetry, problemBox, submit } from "../ask.js";
 import { rehearse } from "../create.js";
 import { bar, button, card, field, fill, h, input, link, quiet, select } from "../dom.js";
-import { FREE, STATES } from "../hall.js";
-import { legend, seatMap } from "../seat-map.js";
+import { FREE } from "../hall.js";
+import { houseSeatsForSale } from "../house-seats.js";
+import { byPrice, legend, seatMap } from "../seat-map.js";
 import { money, number, seatName, t } from "../text.js";
 import { line, sums, tickets, typeName } from "../tickets.js";
 
@@ -60,12 +61,35 @@ export async function open(page) {
   let [endsAt, turn, phase, acceptedCodes] = [0, Promise.resolve(), page.event.phase, ""];
   const [whole, lines, trouble, left] = [h("div"), h("div"), h("div"), quiet()];
   const code = h("input", { autocomplete: "off", onchange: () => change((kept) => kept) });
-  const map = await seatMap(page, (seat) => {
-    const picked = { ...map.hall.locate(seat), type: "" };
-    const isOther = (/** @type {Place} */ place) => place.section !== picked.section || place.seat !== picked.seat;
-    if (map.painter.chosen.has(seat) || map.hall.state[seat] === FREE) change((kept) => (kept.every(isOther) ? [...kept, picked] : kept.filter(isOther)));
+  const map = await seatMap(page, pick);
+  const { hall, painter, reasons } = map;
+  const [colouring, meaning] = byPrice(hall, tariff);
+  painter.colouring = colouring;
+  /** @type {Map<number, string>} The reason of each house seat that was picked. The map forgets it while the seat is held. */
+  const house = new Map();
+  /** @param {{section: number, seat: number}} place */
+  const indexOf = ({ section, seat }) => (hall.standing[section] ? -1 : hall.first[section] + seat);
+
+  /** @param {Place[]} kept @param {number} seat @param {Api["Kept"]} [blocked] */
+  function withSeat(kept, seat, blocked) {
+    if (blocked) house.set(seat, blocked.purpose);
+    return [...kept, { ...hall.locate(seat), type: "" }];
+  }
+
+  /** @param {number} seat @returns {void} */
+  function pick(seat) {
+    const blocked = reasons.of(seat);
+    const isOther = (/** @type {Place} */ place) => indexOf(place) !== seat;
+    if (painter.chosen.has(seat) || hall.state[seat] === FREE || blocked?.house_seats) {
+      change((kept) => (kept.every(isOther) ? withSeat(kept, seat, blocked) : kept.filter(isOther)));
+    }
+  }
+
+  /** @param {Api["Kept"]} blocked */
+  const addHouseSeat = (blocked) => change((kept) => {
+    const next = reasons.seatsOf(blocked).find((seat) => !kept.map(indexOf).includes(seat));
+    return next === undefined ? kept : withSeat(kept, next, blocked);
   });
-  const { hall, painter } = map;
 
   async function release() {
     const held = cart;
@@ -86,7 +110,8 @@ export async function open(page) {
       else if ("seats" in one) alike.seats.push(...one.seats);
       else alike.quantity++;
     }
-    const body = { lines: [...joined, ...more], codes: code.value.split(/[\s,]+/).filter(Boolean) };
+    const house_seats = wanted.some((place) => house.has(indexOf(place))) || undefined;
+    const body = { lines: [...joined, ...more], codes: code.value.split(/[\s,]+/).filter(Boolean), house_seats };
     /** @type {Api["Cart"] | null} */
     const held = body.lines.length ? await send("POST", `${path}/counter/holds`, body) : null;
     [cart, endsAt, acceptedCodes] = [held, Date.now() + (held?.left_ms ?? 0), held ? code.value : ""];
@@ -119,7 +144,7 @@ export async function open(page) {
   function placeLine(place, at) {
     const name = seatName(place.name);
     const [price, mine] = [cart?.price, places[at]];
-    const ticket = price?.tickets[at];
+    const [ticket, reason] = [price?.tickets[at], house.get(indexOf(place))];
     /** @param {Place[]} all */
     const find = (all) => all.findIndex((place) => JSON.stringify(place) === JSON.stringify(mine));
     const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
@@ -128,6 +153,7 @@ export async function open(page) {
     const remove = Object.assign(button("×", () => change((all) => all.filter((_, other) => other !== find(all)))), { ariaLabel: t("sell.remove", { name }) });
     return h("div", { class: "item" },
       h("div", { class: "bar" }, h("strong", { class: "grow" }, name), types.length > 1 && type, remove),
+      reason && h("p", { class: "house-reason" }, t("house.seat", { reason })),
       price && ticket && [line(t("price.list"), money(ticket.list, price)), ticket.off.map((off) => line(off.name, money(-off.amount, price), "quiet"))]);
   }
 
@@ -150,7 +176,7 @@ export async function open(page) {
     });
 
   function show() {
-    painter.chosen = new Set(places.filter(({ section }) => !hall.standing[section]).map(({ section, seat }) => hall.first[section] + seat));
+    painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
     painter.repaint();
     const controls = () => /** @type {HTMLElement[]} */ ([...lines.querySelectorAll("select, button")]);
     const focused = controls().findIndex((control) => control === document.activeElement);
@@ -181,6 +207,6 @@ export async function open(page) {
   page.follow(["seats"], { ...map.readers, event: (now) => (phase = now.phase), beat: () => (map.readers.beat(), showLeft()) });
   return fill(whole, page.event.note && h("p", { class: "note" }, page.event.note),
     h("div", { class: "split counter" },
-      card(null, legend([...STATES.map((state) => /** @type {[string, Child]} */ ([state, t(`seat.${state}`)])), ["var(--text)", t("map.chosen")]]), map.element),
+      h("div", { class: "stack" }, card(null, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element), houseSeatsForSale(map, addHouseSeat)),
       card(t("sell.best"), hall.size > 0 && [h("div", { class: "bar quick" }, quick), hall.categories.length > 1 && category], areas.length > 0 && bar(areas), trouble, lines, paying, left)));
 }

@@ -1,0 +1,70 @@
+// Follows why an event's seats are blocked, and writes the reasons on its map.
+
+import { get } from "./api.js";
+import { BLOCKED } from "./hall.js";
+import { write } from "./labels.js";
+
+/** Below this spacing in CSS pixels, there is no room between the rows. */
+const WRITTEN_FROM = 11;
+const WRITTEN_MAX = 200;
+
+export class BlockReasons {
+  /** @type {Api["Kept"][]} */
+  all = [];
+  /** @type {Map<number, Api["Kept"]>} */
+  #bySeat = new Map();
+  onchange = () => {};
+  #isLoading = false;
+  #isStale = false;
+
+  /** @param {Page} page @param {import("./painter.js").Painter} painter */
+  constructor(page, painter) {
+    this.page = page;
+    this.painter = painter;
+  }
+
+  /** @param {number} seat */
+  of(seat) {
+    return this.painter.hall.state[seat] === BLOCKED ? this.#bySeat.get(seat) : undefined;
+  }
+
+  /** @param {Api["Kept"]} kept */
+  seatsOf({ spans }) {
+    return spans.flatMap(({ section, seat, count = 1 }) => Array.from({ length: count }, (_, at) => this.painter.hall.first[section] + seat + at));
+  }
+
+  /** Loads the reasons if they may have changed, one request at a time. After a failure, the next call tries again. */
+  async refresh(hasChanged = true) {
+    this.#isStale ||= hasChanged;
+    if (this.#isLoading) return;
+    while (this.#isStale) {
+      [this.#isLoading, this.#isStale] = [true, false];
+      const blocked = await get(`${this.page.path}/blocked`, this.page.signal).catch(() => null);
+      this.#isLoading = false;
+      if (!blocked) return void (this.#isStale = true);
+      this.all = blocked.purposes;
+      this.#bySeat = new Map(this.all.flatMap((kept) => this.seatsOf(kept).map((seat) => [seat, kept])));
+      this.painter.repaint();
+      this.onchange();
+    }
+  }
+
+  /** Writes each reason below the middle of its seats. */
+  paint() {
+    const { pen, hall, canvas, theme, spacing } = this.painter;
+    if (spacing < WRITTEN_FROM) return;
+    const [step, size] = [spacing, Math.min(13, spacing * 0.3 + 5)].map((pixels) => pixels * devicePixelRatio);
+    let left = WRITTEN_MAX;
+    for (const { purpose, spans } of this.all) {
+      for (const { section, seat, count = 1 } of spans) {
+        const [a, b] = [count - 1, count].map((twice) => this.painter.at(hall.first[section] + seat + (twice >> 1)));
+        const [x, y] = Math.hypot(a[0] - b[0], a[1] - b[1]) < 2 * step ? [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2] : a;
+        const width = Math.min(count, 8) * step;
+        const [letters, fitting] = [[...purpose], Math.floor(width / (size * 0.5))];
+        if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || fitting < 4) continue;
+        if (!left--) return;
+        write(pen, letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose, x, y + step * 0.15 + size * 0.6, size, theme.text, width);
+      }
+    }
+  }
+}
