@@ -5,10 +5,13 @@
 mod brake;
 pub(crate) mod change;
 mod group;
+mod hall;
+mod identity_provider;
 mod invitation;
 mod key;
 mod listing;
 pub(crate) mod machine;
+mod mail_server;
 mod node;
 mod partner;
 mod pass_key;
@@ -28,12 +31,15 @@ mod upload;
 use std::collections::BTreeMap;
 
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{LogLevel, PutBrake, PutRelease, PutSeriesMember};
+use proto::log::v1::{
+    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutRelease, PutSeriesMember,
+};
 
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId};
 
 pub use group::Placement;
+pub use hall::Halls;
 pub use invitation::Invitation;
 pub use key::ApiKey;
 pub use listing::Listing;
@@ -80,8 +86,13 @@ pub struct Map {
     /// The performances of all series, by sale.
     pub series: BTreeMap<u64, PutSeriesMember>,
     pub uploads: Uploads,
+    pub halls: Halls,
+    /// By organiser.
+    pub mail_servers: BTreeMap<String, PutMailServer>,
     /// By organiser.
     pub profiles: BTreeMap<String, Profile>,
+    /// By organiser.
+    pub identity_providers: BTreeMap<String, PutIdentityProvider>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,
     /// What the log level was raised to; 0 before it ever was.
@@ -101,6 +112,8 @@ impl Map {
             Change::SetSaleState(set) => self.set_sale_state(set),
             Change::PutPartner(put) => self.put_partner(put),
             Change::PutKey(put) => self.put_key(put),
+            Change::ReplaceKey(replace) => self.replace_key(replace),
+            Change::PutIdentityProvider(put) => self.put_identity_provider(put),
             Change::RevokeKey(revoke) => self.revoke_key(revoke),
             Change::PutPassKey(put) => self.put_pass_key(put),
             Change::PutTrust(put) => self.put_trust(put),
@@ -115,8 +128,12 @@ impl Map {
             Change::TakeInvitation(take) => self.take_invitation(take),
             Change::PutBrake(put) => self.put_brake(put),
             Change::PutRelease(put) => self.put_release(put),
+            Change::PutHall(put) => self.halls.put(put),
+            Change::RemoveHall(remove) => self.halls.remove(remove),
             Change::PutUpload(put) => self.put_upload(put),
             Change::RemoveUpload(remove) => self.remove_upload(remove),
+            Change::PutMailServer(put) => self.put_mail_server(put),
+            Change::SetTestMode(set) => self.set_test_mode(set),
             Change::PutProfile(put) => self.put_profile(put),
             Change::PutSeriesMember(put) => self.put_series_member(put),
             Change::PutListing(put) => self.change_listing(put),

@@ -1,5 +1,6 @@
 //! The operators' API as somebody else's program meets it: a real cluster, asked at any of its nodes.
 
+mod accounting;
 mod after_sale;
 mod aliases;
 pub mod ask;
@@ -11,6 +12,7 @@ mod catalogue;
 mod certificates;
 mod controls;
 mod forms;
+mod halls;
 mod hop;
 mod kinds;
 mod matrix;
@@ -29,6 +31,7 @@ mod session;
 mod settlement;
 mod shop_hosting;
 mod sites;
+mod terms;
 mod top;
 
 use std::sync::LazyLock;

@@ -194,9 +194,13 @@ fn changes() -> Vec<Change> {
                 from_ms: 1,
                 until_ms: 2,
                 holder: "anna".to_owned(),
-                password_hash: String::new(),
-                all_orders: None,
+                ..log::Access::default()
             }),
+        }),
+        Change::PutIdentityProvider(log::PutIdentityProvider {
+            issuer: "https://login.example".to_owned(),
+            client_id: "console".to_owned(),
+            ..Default::default()
         }),
         Change::RevokeKey(log::RevokeKey {
             key_id: "00010203".to_owned(),
@@ -229,6 +233,15 @@ fn changes() -> Vec<Change> {
             texts: vec![log::ListedText::default()],
             ..log::PutListing::default()
         }),
+        Change::PutHall(log::PutHall {
+            id: "01".to_owned(),
+            version: 1,
+            ..log::PutHall::default()
+        }),
+        Change::RemoveHall(log::RemoveHall {
+            id: "01".to_owned(),
+            organiser: String::new(),
+        }),
         Change::PutUpload(log::PutUpload {
             id: "01".to_owned(),
             content: vec![7; 40].into(),
@@ -237,6 +250,14 @@ fn changes() -> Vec<Change> {
         Change::PutProfile(log::PutProfile {
             logo_id: "01".to_owned(),
             ..log::PutProfile::default()
+        }),
+        Change::PutMailServer(log::PutMailServer {
+            host: "mail.example".to_owned(),
+            ..log::PutMailServer::default()
+        }),
+        Change::SetTestMode(log::SetTestMode {
+            sale_id: 9,
+            test_mode: false,
         }),
         Change::RemoveUpload(log::RemoveUpload {
             id: "01".to_owned(),

@@ -47,7 +47,15 @@ pub enum MapRejection {
     )]
     UploadQuotaExceeded,
     #[error(
-        "the change does not fit into a log entry: increase log.segment_mib to 4 or more on every node"
+        "somebody saved or deleted this hall after you opened it: save yours as a copy, or reload it"
+    )]
+    HallChanged,
+    #[error(
+        "halls are limited to 16 MiB for an organiser and 64 MiB for the cluster: delete a hall or a background picture"
+    )]
+    HallQuotaExceeded,
+    #[error(
+        "the change does not fit into a log entry: increase log.segment_mib to 8 or more on every node"
     )]
     TooLarge,
 }
@@ -74,6 +82,8 @@ impl From<MapRejection> for pb::MapRejection {
             MapRejection::UnknownUpload => pb::MapRejection::UnknownUpload,
             MapRejection::UploadInUse => pb::MapRejection::UploadInUse,
             MapRejection::UploadQuotaExceeded => pb::MapRejection::UploadQuotaExceeded,
+            MapRejection::HallChanged => pb::MapRejection::HallChanged,
+            MapRejection::HallQuotaExceeded => pb::MapRejection::HallQuotaExceeded,
             MapRejection::TooLarge => pb::MapRejection::TooLarge,
         }
     }
@@ -102,6 +112,8 @@ impl From<pb::MapRejection> for MapRejection {
             pb::MapRejection::UnknownUpload => MapRejection::UnknownUpload,
             pb::MapRejection::UploadInUse => MapRejection::UploadInUse,
             pb::MapRejection::UploadQuotaExceeded => MapRejection::UploadQuotaExceeded,
+            pb::MapRejection::HallChanged => MapRejection::HallChanged,
+            pb::MapRejection::HallQuotaExceeded => MapRejection::HallQuotaExceeded,
             pb::MapRejection::TooLarge => MapRejection::TooLarge,
         }
     }

@@ -14,14 +14,18 @@ pub struct BadMapSnapshot(String);
 
 impl Map {
     pub fn encode(&self) -> Bytes {
-        self.encode_with(self.uploads.iter().cloned().collect())
+        self.encode_with(
+            self.uploads.iter().cloned().collect(),
+            self.halls.of(None).cloned().collect(),
+        )
     }
 
+    /// Also leaves out the halls.
     pub(super) fn encode_without_uploads(&self) -> Bytes {
-        self.encode_with(Vec::new())
+        self.encode_with(Vec::new(), Vec::new())
     }
 
-    fn encode_with(&self, uploads: Vec<pb::PutUpload>) -> Bytes {
+    fn encode_with(&self, uploads: Vec<pb::PutUpload>, halls: Vec<pb::PutHall>) -> Bytes {
         let Map {
             nodes,
             descriptions,
@@ -41,8 +45,11 @@ impl Map {
             version,
             raised_to,
             uploads: _,
+            halls: _,
             profiles,
+            identity_providers,
             series,
+            mail_servers,
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::put).collect(),
@@ -88,9 +95,12 @@ impl Map {
                 .map(|(id, invitation)| invitation.put(id))
                 .collect(),
             series: series.values().cloned().collect(),
+            mail_servers: mail_servers.values().cloned().collect(),
             brakes: brakes.values().cloned().collect(),
             releases: releases.values().cloned().collect(),
             uploads,
+            halls,
+            identity_providers: identity_providers.values().cloned().collect(),
             profiles: profiles
                 .values()
                 .map(|profile| pb::PutProfile::clone(&profile.0))
@@ -126,8 +136,11 @@ impl Map {
             releases,
             listings,
             uploads,
+            halls,
             profiles,
+            identity_providers,
             series,
+            mail_servers,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
         let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
@@ -198,8 +211,17 @@ impl Map {
         for put in &listings {
             map.put_listing(put).map_err(rejected)?;
         }
+        for put in &halls {
+            map.halls.insert(put);
+        }
         for put in &uploads {
             map.uploads.insert(put);
+        }
+        for put in &mail_servers {
+            map.put_mail_server(put).map_err(rejected)?;
+        }
+        for put in &identity_providers {
+            map.put_identity_provider(put).map_err(rejected)?;
         }
         for put in &profiles {
             map.put_profile(put).map_err(rejected)?;

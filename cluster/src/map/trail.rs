@@ -147,6 +147,8 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::DescribeNode(node) => (format!("node {} is present", node.node_id), 0),
         Change::PutPartner(put) => (format!("partner {}", put.partner_id), 0),
         Change::PutKey(put) => (format!("key {}", put.key_id), 0),
+        Change::ReplaceKey(replace) => (format!("key {}", replace.after.as_ref()?.key_id), 0),
+        Change::PutIdentityProvider(put) => (format!("identity provider {:?}", put.issuer), 0),
         Change::RevokeKey(revoke) => (format!("key {}", revoke.key_id), 0),
         Change::PutPassKey(put) => (format!("pass key {}", put.key_id), 0),
         Change::PutTrust(put) => (format!("partner {}", put.partner_id), put.sale_id),
@@ -157,8 +159,15 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::PutSeriesMember(put) => (format!("series {}", put.series_id), put.sale_id),
         Change::PutBrake(put) => (super::brake::subject(put), 0),
         Change::PutRelease(put) => (super::release::subject(put), 0),
+        Change::PutHall(put) => (format!("hall {}", put.id), 0),
+        Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
         Change::PutUpload(put) => (format!("upload {}", put.id), 0),
         Change::RemoveUpload(remove) => (format!("upload {}", remove.id), 0),
+        Change::PutMailServer(put) => (
+            format!("mail server {:?} of {:?}", put.host, put.organiser),
+            0,
+        ),
+        Change::SetTestMode(set) => (String::new(), set.sale_id),
         Change::PutProfile(put) => (format!("profile {:?}", put.organiser), 0),
         // The path of the call names it.
         _ => (String::new(), 0),
@@ -169,6 +178,7 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
             Change::ExtendTrail(_) => String::new(),
             // `name` would format the whole file.
             Change::PutUpload(_) => "put_upload".to_owned(),
+            Change::PutHall(_) => "put_hall".to_owned(),
             _ => name(change),
         },
         subject,

@@ -3,12 +3,14 @@
 //! [`Admin`] turns a call into reads of this node's replicas, changes of the cluster map, and commands that pass the
 //! gateway like a partner's. If only another node can do the work, it names that node.
 
+mod accounting;
 mod after_sale;
 pub mod attention;
 mod audit;
 mod box_office;
 mod catalogue;
 mod check_in;
+mod checklist;
 mod checkout;
 mod commands;
 mod describe;
@@ -17,6 +19,9 @@ mod events;
 mod feature_flags;
 mod forecast;
 mod funding;
+mod halls;
+mod house_box_office;
+mod house_seats;
 mod invitations;
 mod key_history;
 mod leases;
@@ -24,6 +29,7 @@ mod ledger;
 mod locks;
 pub mod logging;
 mod login;
+mod mail_server;
 mod moves;
 mod nodes;
 pub mod notifications;
@@ -31,6 +37,7 @@ mod order_details;
 mod order_list;
 mod order_scope;
 mod partners;
+mod passwords;
 mod payments;
 mod policy;
 mod price_preview;
@@ -54,7 +61,11 @@ mod series;
 mod session;
 mod shedding;
 pub mod shop;
+mod sso;
 mod standby;
+mod team;
+mod terms;
+mod test_mode;
 mod tickets;
 mod unmatched_payments;
 mod upgrade;
@@ -71,8 +82,9 @@ use index::Index;
 use onsale_api::operation::{Health, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::password::Passwords;
+use onsale_auth::role::Role;
 use onsale_auth::shares::Shares;
-use onsale_auth::{Authenticator, Identity, Refused};
+use onsale_auth::{Authenticator, Identity, RateLimit, Refused};
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
 use onsale_engine::forward::Forward;
@@ -87,6 +99,7 @@ use tokio::sync::{Mutex, Semaphore, watch};
 use self::logging::Logs;
 
 pub use self::audit::Sealed;
+pub use self::checklist::ShopLinks;
 pub use self::checkout::Checkout;
 pub use self::order_list::OrderWalk;
 pub use self::order_scope::Subject;
@@ -97,6 +110,10 @@ pub struct Settings {
     /// `http.operator_key`; empty if there is none.
     pub operator_key: String,
     pub metrics_need_key: bool,
+    /// `http.public_url`, without a final slash.
+    pub console_url: String,
+    /// `notifications.allow_private`.
+    pub allow_private: Vec<String>,
     pub cluster_secret: String,
     pub has_tls: bool,
     pub retention_every_s: u32,
@@ -143,25 +160,24 @@ pub struct Admin {
     outside: ProviderClient,
     trees: audit::TreesByGroup,
     passwords: Passwords,
+    /// New keys are derived from this, so that a retried request gets the same one.
+    key_seed: std::sync::OnceLock<[u8; 32]>,
+    /// Links that managers send, by organiser, and that members ask for, by key ID.
+    link_emails: RateLimit<String>,
+    reset_emails: RateLimit<String>,
+    /// The steps of single sign-on, by provider. Each occupies a blocking thread.
+    provider_calls: RateLimit<String>,
+    sign_ons: Shares,
     names: onsale_engine::seat_names::SeatNames,
     venues: check_in::Venues,
     catalogue: onsale_engine::catalogue::Catalogue,
     first_link: session::FirstLink,
     rehearsals: Shares,
+    shop_links: std::sync::OnceLock<ShopLinks>,
+    staff_emails: locks::Locks<String>,
     /// Each preview of emails and each test message occupies a blocking thread.
     previews: Arc<Semaphore>,
     test_messages: Arc<Semaphore>,
-}
-
-fn known(identity: Identity) -> Operator {
-    Operator {
-        key_id: identity.key_id.to_string(),
-        role: identity.role,
-        organiser: identity.organiser,
-        sells_as: identity
-            .partner
-            .map(|partner| (partner.id, partner.channel)),
-    }
 }
 
 pub(crate) fn refused(refused: Refused) -> Problem {
@@ -192,7 +208,14 @@ impl Admin {
             recommendations: Recommendations::default(),
             trees: Default::default(),
             passwords: Passwords::default(),
+            key_seed: Default::default(),
+            link_emails: RateLimit::per_hour(200),
+            reset_emails: RateLimit::per_hour(3),
+            provider_calls: RateLimit::per_minute(600),
+            sign_ons: Shares::new(16),
             names: Default::default(),
+            shop_links: Default::default(),
+            staff_emails: Default::default(),
             venues: Default::default(),
             catalogue: Default::default(),
             first_link: Default::default(),
@@ -213,17 +236,30 @@ impl Admin {
         }
     }
 
+    fn known(&self, identity: Identity) -> Operator {
+        Operator {
+            key_id: identity.key_id.to_string(),
+            role: identity.role,
+            organiser: identity.organiser,
+            sells_as: match identity.partner {
+                Some(partner) => Some((partner.id, partner.channel)),
+                None if identity.role.has(Role::BoxOffice) => self.house_box_office(),
+                None => None,
+            },
+        }
+    }
+
     pub fn authorize(&self, token: &str) -> Result<Operator, Problem> {
         let first = self.parts.settings.operator_key.as_bytes();
         if !first.is_empty() && bool::from(first.ct_eq(token.as_bytes())) {
-            return Ok(known(Identity::first_operator()));
+            return Ok(self.known(Identity::first_operator()));
         }
         let identity = self.parts.door.identify(Some(&format!("Bearer {token}")));
         let identity =
             identity.or_else(|refused| self.session_of_first_operator(token).ok_or(refused));
         let identity = identity.map_err(refused)?;
         self.first_link.end();
-        Ok(known(identity))
+        Ok(self.known(identity))
     }
 
     /// Whoever a certificate has named.
@@ -231,7 +267,7 @@ impl Admin {
         self.parts
             .door
             .certified(key_id)
-            .map(known)
+            .map(|identity| self.known(identity))
             .map_err(refused)
     }
 

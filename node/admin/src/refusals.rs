@@ -211,6 +211,8 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::UnknownInvitation => Reason::UnknownInvitation,
         MapRejection::UnknownUpload => Reason::UnknownUpload,
         MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded => Reason::Conflict,
+        MapRejection::HallChanged => Reason::HallChanged,
+        MapRejection::HallQuotaExceeded => Reason::HallQuotaExceeded,
         MapRejection::TooLarge => Reason::TooLarge,
         MapRejection::NodeInUse
         | MapRejection::EpochMoved

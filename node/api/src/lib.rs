@@ -3,14 +3,18 @@
 //! [`requests`] are checked and become the values in [`operation`]; [`responses`] and [`problem`] go back. Their names and
 //! doc comments appear in the OpenAPI document, so a renamed type needs `#[schemars(rename)]`.
 
+pub mod accounting;
 pub mod aliases;
+pub mod checklist;
 pub mod feature_flags;
 pub mod forecast;
 pub mod gap;
+pub mod halls;
 pub mod invitation;
 pub mod ledger;
 pub mod listing;
 pub mod local_time;
+pub mod mail_server;
 pub mod operation;
 pub mod performance;
 pub mod price_list;
@@ -27,6 +31,9 @@ pub mod responses;
 pub mod series;
 pub mod setting;
 pub mod shedding;
+pub mod sso;
+pub mod team;
+pub mod terms;
 pub mod text;
 pub mod time_zone;
 pub mod timestamp;

@@ -172,23 +172,26 @@ pub async fn delete(call: Call) -> Response {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct LayoutQuery {
+pub struct LayoutQuery {
     /// `positions` returns only what is needed to draw the plan, at about a tenth of the size.
     form: Option<String>,
 }
 
+impl LayoutQuery {
+    pub fn is_positions(&self) -> Result<bool, Problem> {
+        match self.form.as_deref() {
+            None | Some("full") => Ok(false),
+            Some("positions") => Ok(true),
+            Some(other) => Err(Problem::bad_request(format!(
+                "form: must be full or positions, not {other:?}"
+            ))),
+        }
+    }
+}
+
 pub async fn layout(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    let query: LayoutQuery = call.query()?;
-    let positions = match query.form.as_deref() {
-        None | Some("full") => false,
-        Some("positions") => true,
-        Some(other) => {
-            return Err(Problem::bad_request(format!(
-                "form: must be full or positions, not {other:?}"
-            )));
-        }
-    };
+    let positions = call.query::<LayoutQuery>()?.is_positions()?;
     let layout = match call
         .run(move |admin| async move { admin.read_layout(event_id).await })
         .await?

@@ -33,11 +33,15 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Events", crate::series::rows);
     rows.part("Events", crate::moves::rows);
     rows.part("Events", live::rows);
+    rows.part("Halls", crate::halls::rows);
     rows.part("Catalogue", catalogue::rows);
     rows.part("Catalogue", crate::profile::rows);
+    rows.part("Catalogue", crate::mail_server::rows);
+    rows.part("Catalogue", crate::checklist::rows);
     rows.part("Catalogue", crate::uploads::rows);
     rows.part("Waiting rooms", waiting_room::rows);
     rows.part("Prices", prices::rows);
+    rows.part("Prices", crate::terms::rows);
     rows.part("Prices", crate::promo_codes::rows);
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
@@ -51,12 +55,15 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Gates", tickets::rows);
     rows.part("Gates", check_in::rows);
     rows.part("Reports", reports::rows);
+    rows.part("Reports", crate::accounting::rows);
     rows.part("Money", ledger::rows);
     rows.part("Money", payments::rows);
     rows.part("Audit", audit::rows);
     rows.part("Access", partners::rows);
     rows.part("Access", login::rows);
     rows.part("Access", session::rows);
+    rows.part("Access", crate::team::rows);
+    rows.part("Access", crate::sso::rows);
     rows.part("Cluster", nodes::rows);
     rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
@@ -97,6 +104,7 @@ pub fn configure(config: &mut ServiceConfig) {
             head().to(health::metrics),
         ))
         .service(at("/console/{file:.+}").route(get().to(console::file)))
+        .service(at("/sso/callback").route(get().to(crate::sso::callback)))
         .service(at("/gate").route(get().to(check_in::page)))
         .service(at("/gate.js").route(get().to(check_in::script)));
     config.service(
