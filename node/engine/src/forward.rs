@@ -37,7 +37,8 @@ const REQUEST_HEADERS: [&str; 7] = [
 ];
 
 /// Headers that travel with an answer.
-const ANSWER_HEADERS: [&str; 7] = [
+const ANSWER_HEADERS: [&str; 8] = [
+    "x-accel-buffering",
     "content-type",
     "content-disposition",
     "etag",

@@ -52,6 +52,7 @@ pub async fn watch(call: Call) -> Result<HttpResponse, Problem> {
         .spawn(pump(feed, messages, stopping, permit));
     Ok(HttpResponse::Ok()
         .content_type("text/event-stream")
+        .insert_header(crate::proxy::UNBUFFERED)
         .insert_header((CACHE_CONTROL, "no-store"))
         .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
 }

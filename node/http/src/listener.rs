@@ -40,7 +40,7 @@ where
         .map_err(|error: Error| error.error_response());
     let served = HttpService::build()
         .graceful_shutdown_signal(stops)
-        .keep_alive(KeepAlive::default())
+        .keep_alive(KeepAlive::Timeout(crate::proxy::IDLE_TIMEOUT))
         .client_request_timeout(HEAD_LIMIT)
         .client_disconnect_timeout(HANG_UP_LIMIT)
         .on_connect_ext(move |accepted: &Accepted, connection: &mut Extensions| {

@@ -167,6 +167,7 @@ async fn follow(call: Call) -> Result<HttpResponse, Problem> {
     });
     Ok(HttpResponse::Ok()
         .content_type("text/event-stream")
+        .insert_header(crate::proxy::UNBUFFERED)
         .insert_header((CACHE_CONTROL, "no-store"))
         .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
 }

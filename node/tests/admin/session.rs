@@ -96,7 +96,9 @@ fn a_live_stream_resumes_by_revision_or_else_with_a_snapshot() {
             if let Some(id) = last_id {
                 asked = asked.header("last-event-id", id);
             }
-            let lines = BufReader::new(asked.begin(&node.http_address).into_body().into_reader())
+            let response = asked.begin(&node.http_address);
+            assert_eq!(response.headers()["x-accel-buffering"], "no");
+            let lines = BufReader::new(response.into_body().into_reader())
                 .lines()
                 .map(|line| line.expect("is text"));
             let lines = lines.skip_while(|line| line != "event: seats" && line != "event: changes");

@@ -1,0 +1,61 @@
+//! What the server needs to work behind a reverse proxy with default settings.
+
+use std::time::Duration;
+
+use actix_web::HttpRequest;
+use actix_web::http::header::HeaderMap;
+use onsale_admin::Admin;
+
+/// Without this header, nginx holds an event stream back until its buffer is full.
+pub(crate) const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
+
+/// Longer than the minute for which most proxies reuse an idle connection.
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
+
+/// Returns whether the browser uses HTTPS. Any client can claim so, which only makes its own cookies stricter.
+pub(crate) fn is_https(request: &HttpRequest, admin: &Admin) -> bool {
+    admin.speaks_tls() || says_https(request.headers())
+}
+
+fn says_https(headers: &HeaderMap) -> bool {
+    // The first entry of a list is from the proxy that is nearest to the browser.
+    let first = |name: &str| {
+        let list = headers.get(name).and_then(|value| value.to_str().ok());
+        let entry = list.and_then(|list| list.split(',').next());
+        entry
+            .unwrap_or_default()
+            .replace([' ', '"'], "")
+            .to_ascii_lowercase()
+    };
+    // Proxies add no header by default, but a browser names its origin in every POST.
+    first("origin").starts_with("https://")
+        || first("x-forwarded-proto") == "https"
+        || first("forwarded")
+            .split(';')
+            .any(|pair| pair == "proto=https")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn https_is_recognised_from_any_one_header() {
+        for (name, value, expected) in [
+            ("origin", "https://office.example", true),
+            ("origin", "http://192.0.2.1:7200", false),
+            ("x-forwarded-proto", "HTTPS, http", true),
+            ("x-forwarded-proto", "http, https", false),
+            (
+                "forwarded",
+                "for=192.0.2.1; Proto=\"https\", proto=http",
+                true,
+            ),
+            ("forwarded", "host=https.example;proto=http", false),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(name.parse().unwrap(), value.parse().unwrap());
+            assert_eq!(says_https(&headers), expected, "{name}: {value}");
+        }
+    }
+}

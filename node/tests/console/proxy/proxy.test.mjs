@@ -1,0 +1,110 @@
+// The console and the shop over HTTPS, behind real proxies. `.ci/full/proxy` runs it.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { after, before, test } from "node:test";
+
+import { checkOut, pay, press, require } from "../../shop/harness.mjs";
+import { each, Node, PATIENCE_MS, read, until } from "../node.mjs";
+import { edit, haproxy, nginx, NODE, OFFICE, onsale, PLAIN, SHOP, status } from "./servers.mjs";
+
+const [NGINX, HAPROXY] = ["nginx.conf", "haproxy.cfg"].map((name) => read(`config/deploy/${name}`));
+const example = (language) => read("docs/how-to/reverse-proxy.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
+
+const SETUPS = [
+  { name: "nginx as documented", start: () => nginx(NGINX), isDocumented: true },
+  { name: "HAProxy as documented", start: () => haproxy(HAPROXY), isDocumented: true },
+  { name: "nginx with defaults", start: () => nginx(edit(NGINX, [/^ *(proxy_(?!pass)|client_max|keepalive).*| http2/gm, ""])) },
+  { name: "HAProxy with defaults", start: () => haproxy(edit(HAPROXY, [/^ *(http-request|option) .*| alpn .*/gm, ""])) },
+  { name: "nginx with a path", start: () => nginx(edit(NGINX, [/location \/ \{[^}]*:7200[^}]*\}/g, example("nginx")])), path: "/onsale" },
+  { name: "HAProxy with a path", start: () => haproxy(HAPROXY + example("haproxy")), path: "/onsale" },
+];
+
+let browser, server, node, event;
+
+before(async () => {
+  const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
+  const args = ["--disable-gpu", "--disable-quic", "--no-proxy-server", "--host-resolver-rules=MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND"];
+  browser = await require("playwright-core").chromium.launch({ executablePath, args });
+  server = await onsale();
+  node = Object.assign(new Node(), { url: NODE, key: /shown once\): (\S+)/.exec(server.output)[1] });
+  event = await node.theatre("First night");
+});
+
+after(() => Promise.all([browser?.close(), server?.stop()]));
+
+/** Opens a tab that must request nothing outside `base`, and must get only secure cookies. */
+async function visit(base, work) {
+  const context = await browser.newContext({ ignoreHTTPSErrors: true, locale: "en-GB" });
+  const faults = [];
+  context.setDefaultTimeout(PATIENCE_MS);
+  context.on("weberror", (error) => faults.push(error.error().stack));
+  context.on("request", (request) => [base, "data:", "blob:"].some((start) => request.url().startsWith(start)) || faults.push(request.url()));
+  try {
+    await work(await context.newPage());
+    assert.deepEqual([...new Set((await context.cookies()).map(({ secure }) => secure))], [true], "all cookies are secure");
+    assert.deepEqual(faults, []);
+  } finally {
+    await context.close();
+  }
+}
+
+const useConsole = (base) => visit(base, async (page) => {
+  await page.addInitScript(() => {
+    globalThis.beats = 0;
+    globalThis.EventSource = class extends EventSource {
+      constructor(url) {
+        super(url);
+        this.addEventListener("beat", () => globalThis.beats++);
+      }
+    };
+  });
+  await page.goto(base);
+  await press(page, "Use an API key");
+  await page.getByLabel("API key").fill(node.key);
+  await press(page, "Sign in");
+  await press(page, "Events");
+  await page.getByRole("link", { name: "First night" }).first().click();
+  await until("live data arrives", () => page.evaluate(() => globalThis.beats >= 3));
+  await node.sell(event, 1);
+  await page.goto(`${base}/#/orders`);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: /CSV/ }).first().click()]);
+  assert.match(Buffer.concat(await (await download.createReadStream()).toArray()).toString(), /^\ufeffnumber,state,.*First night/s);
+});
+
+const useShop = () => visit(SHOP, async (page) => {
+  await page.goto(`${SHOP}/e/${event}`);
+  await page.click("#buy");
+  await page.click("#continue");
+  await checkOut(page);
+  await pay(page);
+  await page.waitForSelector(".ticket .qr");
+});
+
+for (const [at, { name, start, path = "", isDocumented }] of SETUPS.entries()) {
+  test(name, async (t) => {
+    const proxy = await start();
+    t.after(proxy.stop);
+    await t.test("the console has live data and exports", () => useConsole(OFFICE + path));
+    if (!path) await t.test("the shop sells a ticket", useShop);
+    if (!isDocumented) return;
+
+    await t.test("each buyer has their own rate limit", async () => {
+      const [busy, other] = [`127.0.${at}.2`, `127.0.${at}.3`];
+      // The header that the client itself sends must not count.
+      const burst = (localAddress) => Promise.all(each(50, () => status(`${SHOP}/en/sign-out`, { method: "POST", localAddress, headers: { "x-forwarded-for": other } })));
+      await until("one buyer is limited", async () => (await burst(busy)).includes(429));
+      assert.deepEqual((await burst(other)).filter((code) => code === 429 || code >= 500), []);
+    });
+    await t.test("a large plan is accepted", async () => {
+      const body = read("config/plans/theatre.json") + " ".repeat(2 << 20);
+      assert.equal(await status(`${OFFICE}/v1/events?name=Large&test_mode=true`, { method: "POST", body, headers: { authorization: `Bearer ${node.key}` } }), 201);
+    });
+    await t.test("metrics and order links stay private", async () => {
+      assert.equal(await status(`${OFFICE}/metrics`), 401);
+      assert.match((await fetch(PLAIN, { redirect: "manual" })).headers.get("location"), /^https:/);
+      assert.match(proxy.log(), / GET 200 /);
+      assert.doesNotMatch(proxy.log(), /\/o\//);
+    });
+  });
+}
