@@ -6,6 +6,7 @@
 
 mod deeds;
 mod provider;
+mod revenue;
 mod staff;
 
 use std::collections::BTreeMap;
@@ -59,6 +60,8 @@ struct House {
     lease: Option<deeds::Lease>,
     provider: provider::Provider,
     report: Report,
+    /// The revenue before a time, as it was last reported.
+    reported: Option<(u64, revenue::Sums)>,
     wrong: Option<String>,
 }
 
@@ -120,6 +123,7 @@ impl House {
             lease: None,
             provider: provider::Provider::default(),
             report: Report::new(),
+            reported: None,
             wrong: None,
         };
         let plain = Arc::new(PriceList {
@@ -228,6 +232,7 @@ impl House {
             .flatten()
             .collect();
         self.expect("the list of good tickets", sold, good);
+        self.check_revenue();
         let state = self.replica.export();
         self.expect(
             "the restored replica's hash",

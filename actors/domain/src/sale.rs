@@ -21,6 +21,7 @@ mod payments;
 mod postings;
 mod prices;
 mod returns;
+mod revenue;
 mod schedule;
 mod supply;
 mod tickets;
@@ -45,6 +46,7 @@ pub use payments::{Due, PaymentCounts, Step};
 pub use prices::{Enquiry, Priced};
 pub use returns::{BuyerTerms, DatedTier, ReturnQuote, TicketTerms};
 pub(crate) use returns::{Leaving, Rest};
+pub use revenue::{RevenueItem, RevenueLine};
 pub use views::{Counts, HoldNow};
 pub use warm::{Touches, Upcoming};
 

@@ -26,7 +26,7 @@ pub(crate) const LOOKED_AT: u32 = 500;
 const EARLIER_EVENTS: usize = 3;
 const RUNS_MAX: usize = 250_000;
 
-const SETTLEMENT: [Column; 8] = [
+static SETTLEMENT: [Column; 8] = [
     Column::new("account", Kind::Text),
     Column::summed("before", Kind::Money),
     Column::summed("sold", Kind::Money),
@@ -45,6 +45,10 @@ impl Admin {
         report: Report,
         query: ReportQuery,
     ) -> Answer<Table> {
+        if query.until.is_some() && report != Report::Settlement {
+            let why = "until: applies only to the settlement. Use /v1/reports/accounting for the sales of a period";
+            return Err(Problem::bad_request(why).into());
+        }
         let (replica, event) = self.event_facts(event_id).await?;
         let event = self.with_plan(&replica, event).await?;
         let mut about = self.about(json!(report).as_str().unwrap_or_default(), Some(&event));
@@ -64,7 +68,7 @@ impl Admin {
                 return Ok(Table::new(
                     about,
                     &SETTLEMENT,
-                    self.settlement_rows(event_id).await?,
+                    self.settlement_rows(event_id, query.until).await?,
                 ));
             }
         };
@@ -276,21 +280,18 @@ impl Admin {
             .collect())
     }
 
-    /// Returns the open period, as `/books/settlement` has it.
-    async fn settlement_rows(&self, event_id: u64) -> Answer<Vec<Row>> {
-        let period = Period {
-            from: None,
-            until: None,
-        };
+    /// Returns a period, as `/books/settlement` has it.
+    async fn settlement_rows(&self, event_id: u64, until: Option<String>) -> Answer<Vec<Row>> {
+        let period = Period { from: None, until };
         let accounts = self.settlement(event_id, period).await?["accounts"].take();
         let rows = accounts.as_array().into_iter().flatten().map(|party| {
             let currency = prices::Currency::of(party["currency"].as_str().unwrap_or_default());
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
             let cells = SETTLEMENT
                 .iter()
-                .map(|column| match party[column.name].as_i64() {
+                .map(|column| match party[&*column.name].as_i64() {
                     Some(minor) => Cell::Money(minor, decimals),
-                    None => Cell::text(party[column.name].as_str().unwrap_or_default()),
+                    None => Cell::text(party[&*column.name].as_str().unwrap_or_default()),
                 });
             cells.collect()
         });

@@ -5,6 +5,7 @@ pub mod retention;
 pub mod vault;
 
 use std::io;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Weak;
 use std::time::Duration;
@@ -36,6 +37,7 @@ pub struct ArchiveNote {
     pub attention: Counts,
     pub expiries: Expiries,
     pub vault: VaultNote,
+    pub revenue_period_ms: RangeInclusive<u64>,
 }
 
 impl ArchiveNote {
@@ -72,6 +74,7 @@ impl Archive for DirectoryArchive {
             attention: crate::attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
             vault: VaultNote::of(sale.vault()),
+            revenue_period_ms: sale.revenue_period_ms(),
         };
         Note {
             content: Box::new(noted),

@@ -39,17 +39,20 @@ export function curve(title, { x, y = number, least = 2 }) {
     if (!all.length) return void fill(picture, h("p", { class: "quiet" }, t("curve.empty")));
     const [left, right] = [Math.min(...all.map(([at]) => at)), Math.max(...all.map(([at]) => at))];
     const top = ceiling(Math.max(least, ...all.map(([, value]) => value)));
+    const lowest = Math.min(...all.map(([, value]) => value));
+    const bottom = lowest < 0 ? -ceiling(-lowest) : 0;
+    const height = (/** @type {number} */ value) => ((top - value) / (top - bottom)) * 100;
     const lines = shown.map(({ points }, at) => {
-      const drawn = points.map((point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${100 - (point[1] / top) * 100}`);
+      const drawn = points.map((point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${height(point[1])}`);
       return [
-        shown.length === 1 && drawn.length > 1 && svg("polygon", { class: "under", points: `0,100 ${drawn.join(" ")} 100,100` }),
+        shown.length === 1 && drawn.length > 1 && svg("polygon", { class: "under", points: `0,${height(0)} ${drawn.join(" ")} 100,${height(0)}` }),
         svg("polyline", { class: `series-${at % 6}`, points: drawn.join(" ") }),
         drawn.length > 0 && svg("polyline", { class: `series-${at % 6} end`, points: `${drawn.at(-1)} ${drawn.at(-1)}` }),
       ];
     });
     fill(picture,
       h("div", { class: "plot", role: "img", "aria-label": title },
-        h("div", { class: "y" }, [top, top / 2, 0].map((value) => h("span", {}, y(value)))),
+        h("div", { class: "y" }, [top, (top + bottom) / 2, bottom].map((value) => h("span", {}, y(value)))),
         svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, svg("path", { class: "grid", d: "M0 0H100M0 50H100M0 100H100" }), lines),
         h("div", { class: "x" }, h("span", {}, x(left)), right > left && h("span", {}, x(right)))),
       shown.length > 1 && h("ul", { class: "legend" }, shown.map(({ name }, at) =>

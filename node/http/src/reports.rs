@@ -183,6 +183,7 @@ pub(crate) async fn answer(
         );
         return Err(Problem::new(Reason::Conflict, why));
     }
+    table.prepare_for(format);
     let (content_type, ending) = format.names();
     let day = table.about.made_at.get(..10).unwrap_or_default();
     let name = format!(

@@ -3,11 +3,12 @@
 use std::io::{self, Write as _};
 
 use onsale_api::reports::Format;
+use onsale_api::time_zone::Zone;
 use units::text::{is_unsafe, safe_json, safe_line};
 
 use crate::table::decimal;
 use crate::xlsx::Workbook;
-use crate::{About, Cell, Column, Row};
+use crate::{About, Cell, Column, Kind, Row, Table};
 
 pub struct Export {
     columns: Vec<Column>,
@@ -22,6 +23,47 @@ enum Writer {
     Ndjson,
 }
 
+impl Table {
+    /// Adds what the console shows around a report, so that its file can be read alone.
+    pub fn prepare_for(&mut self, format: Format) {
+        if format == Format::Xlsx && self.about.report == "settlement" {
+            self.label_settlement();
+        }
+        if self.about.event.is_empty()
+            || self.columns.iter().any(|column| column.name == "starts_at")
+        {
+            return;
+        }
+        let zone = Zone::find(&self.about.zone).unwrap_or_default();
+        let start = zone.read(&self.about.starts_at);
+        let start = start.map_or(Cell::Empty, |at_ms| Cell::Moment(zone.local(at_ms)));
+        self.columns.extend([
+            Column::new("event", Kind::Text),
+            Column::new("starts_at", Kind::Moment),
+        ]);
+        for row in &mut self.rows {
+            row.extend([Cell::text(&self.about.event), start.clone()]);
+        }
+    }
+
+    /// Uses the console's headings, and swaps the account's ID in the first column with its name in the last.
+    fn label_settlement(&mut self) {
+        for column in &mut self.columns {
+            let heading = match &*column.name {
+                "before" => "Opening balance",
+                "returned" => "Refunded",
+                "transferred" => "Paid out",
+                "name" => "Account ID",
+                _ => continue,
+            };
+            column.name = heading.into();
+        }
+        for row in &mut self.rows {
+            row.swap(0, self.columns.len() - 1);
+        }
+    }
+}
+
 impl Export {
     pub fn new(format: Format, about: &About, columns: &[Column]) -> io::Result<Export> {
         let mut bytes = Vec::new();
@@ -30,7 +72,7 @@ impl Export {
             Format::Ndjson => Writer::Ndjson,
             Format::Csv => {
                 // Without the mark Excel takes UTF-8 for its own code page.
-                let names: Vec<_> = columns.iter().map(|column| column.name).collect();
+                let names: Vec<_> = columns.iter().map(|column| &*column.name).collect();
                 write!(bytes, "\u{feff}{}\r\n", names.join(","))?;
                 Writer::Csv
             }
@@ -125,7 +167,6 @@ fn csv_text(to: &mut Vec<u8>, text: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Kind;
 
     fn written(format: Format, names: &[&str]) -> String {
         let columns = [

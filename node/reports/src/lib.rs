@@ -3,11 +3,13 @@
 //!
 //! It is a crate of its own so that exports are fully optimised while the other use cases compile quickly.
 
+pub mod accounting;
 pub mod export;
 mod facts;
 pub mod lists;
 pub mod order_search;
 pub mod promo_codes;
+pub mod revenue;
 mod table;
 pub mod tallies;
 mod xlsx;

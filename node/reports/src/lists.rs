@@ -1,11 +1,13 @@
 //! The lists of orders and of tickets: a row for each.
 
+use domain::price::Paid;
+use domain::sale::Priced;
 use onsale_api::text::{id_text, key_text};
 use onsale_engine::seat_names::ticket_place;
 use plan::names::{Numbered, named};
 use tickets::TicketId;
 
-use crate::Kind::{Count, Moment, Money, Text};
+use crate::Kind::{Count, Moment, Money, Share, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +51,17 @@ const OF_TICKETS: [Column; 7] = [
     Column::summed("price", Money),
 ];
 
+/// These come last, so that the released columns keep their positions.
+const ORDER_AMOUNTS: [Column; 3] = [
+    Column::summed("discount", Money),
+    Column::summed("fees", Money),
+    Column::summed("tax", Money),
+];
+const TICKET_AMOUNTS: [Column; 2] = [
+    Column::summed("discount", Money),
+    Column::new("tax_rate", Share),
+];
+
 /// A cell of a spreadsheet holds 32,767 characters.
 const RUNS_NAMED_MAX: usize = 50;
 
@@ -62,14 +75,15 @@ impl List {
 
     pub fn columns(self) -> Vec<Column> {
         match self {
-            List::Orders => [&OF_ORDERS[..], &OF_ANY_ROW].concat(),
-            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW].concat(),
+            List::Orders => [&OF_ORDERS[..], &OF_ANY_ROW, &ORDER_AMOUNTS].concat(),
+            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW, &TICKET_AMOUNTS].concat(),
         }
     }
 
     pub fn add_rows(self, rows: &mut Vec<Row>, event: &EventFacts, facts: &OrderFacts) {
         let order = &facts.order;
-        let ended = |mut row: Row| {
+        let ended = |mut row: Row, amounts: &[Cell]| {
+            row.reserve(OF_ANY_ROW.len() + amounts.len());
             row.extend([
                 event.moment(order.placed_at_ms as i64),
                 Cell::text(event.zone.name()),
@@ -82,24 +96,72 @@ impl List {
                     .start()
                     .map_or(Cell::Empty, |start| event.moment(start.unix_ms)),
             ]);
+            row.extend_from_slice(amounts);
             row
         };
+        let priced = facts.priced.as_ref().filter(|_| facts.is_paid());
         if self == List::Orders {
-            return rows.push(ended(order_cells(event, facts)));
+            let amounts = priced
+                .map_or([0; 3], order_amounts)
+                .map(|amount| event.money(amount));
+            return rows.push(ended(order_cells(event, facts), &amounts));
         }
-        rows.extend(facts.tickets.iter().map(|ticket| {
-            let entry = facts.first_entry(ticket);
-            ended(vec![
-                Cell::Text(TicketId::typed(event.event_id, ticket.number)),
-                Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
-                Cell::text(facts.type_of(ticket)),
-                Cell::text(&ticket.holder),
-                Cell::text(&facts.name),
-                entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
-                ticket.price.map_or(Cell::Empty, |price| event.money(price)),
-            ])
-        }));
+        let mut discounts = vec![0; facts.tickets.len()];
+        for off in priced.iter().flat_map(|priced| &priced.price.off) {
+            if let Some(discount) = discounts.get_mut(usize::from(off.ticket)) {
+                *discount += off.amount;
+            }
+        }
+        rows.extend(
+            facts
+                .tickets
+                .iter()
+                .zip(discounts)
+                .map(|(ticket, discount)| {
+                    let rate = priced
+                        .zip(ticket.kind)
+                        .map(|(priced, kind)| tax_ppm(priced, kind));
+                    let rate = rate.map_or(Cell::Empty, |ppm| Cell::Share(f64::from(ppm) / 1e6));
+                    let entry = facts.first_entry(ticket);
+                    ended(
+                        vec![
+                            Cell::Text(TicketId::typed(event.event_id, ticket.number)),
+                            Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
+                            Cell::text(facts.type_of(ticket)),
+                            Cell::text(&ticket.holder),
+                            Cell::text(&facts.name),
+                            entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
+                            ticket.price.map_or(Cell::Empty, |price| event.money(price)),
+                        ],
+                        &[event.money(discount), rate],
+                    )
+                }),
+        );
     }
+}
+
+fn tax_ppm(priced: &Priced, kind: u16) -> u32 {
+    priced
+        .by
+        .list
+        .types
+        .get(usize::from(kind))
+        .map_or(0, |kind| kind.tax_ppm)
+}
+
+/// Returns the discount, the fees with their tax, and all tax.
+fn order_amounts(priced: &Priced) -> [i64; 3] {
+    let (price, list) = (&priced.price, &priced.by.list);
+    let mut tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
+    if !list.taxes.included {
+        let taxed = |paid: &Paid| (paid.price, tax_ppm(priced, paid.kind));
+        tickets += list.tax(&Vec::from_iter(price.tickets.iter().map(taxed)));
+    }
+    [
+        price.off.iter().map(|off| off.amount).sum(),
+        (price.total - tickets).max(0),
+        price.tax,
+    ]
 }
 
 fn order_cells(event: &EventFacts, facts: &OrderFacts) -> Row {

@@ -1,5 +1,8 @@
 //! A report's columns, cells and sums.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
 use onsale_api::time_zone::Local;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
@@ -19,9 +22,9 @@ pub enum Kind {
     Moment,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Column {
-    pub name: &'static str,
+    pub name: Cow<'static, str>,
     pub kind: Kind,
     #[serde(skip)]
     pub is_summed: bool,
@@ -72,6 +75,9 @@ pub struct Table {
     /// total.
     #[schemars(with = "Vec<Option<CellValue>>")]
     pub totals: Row,
+    /// The same totals for the rows of each currency.
+    #[schemars(with = "Vec<Vec<Option<CellValue>>>")]
+    pub totals_by_currency: Vec<Row>,
     /// The total number of rows. Null for lists, which are not counted.
     pub rows_in_all: Option<usize>,
     /// Pass this as `page` to get the next page of a list. A short page is not necessarily the last.
@@ -86,7 +92,7 @@ impl JsonSchema for CellValue {
         true
     }
 
-    fn schema_name() -> std::borrow::Cow<'static, str> {
+    fn schema_name() -> Cow<'static, str> {
         "Cell".into()
     }
 
@@ -98,7 +104,7 @@ impl JsonSchema for CellValue {
 impl Column {
     pub const fn new(name: &'static str, kind: Kind) -> Column {
         Column {
-            name,
+            name: Cow::Borrowed(name),
             kind,
             is_summed: false,
         }
@@ -106,7 +112,7 @@ impl Column {
 
     pub const fn summed(name: &'static str, kind: Kind) -> Column {
         Column {
-            name,
+            name: Cow::Borrowed(name),
             kind,
             is_summed: true,
         }
@@ -158,56 +164,69 @@ impl Serialize for Cell {
 /// The sums of the rows seen so far.
 pub struct Totals {
     columns: Vec<Column>,
-    sums: Row,
+    currency_at: Option<usize>,
+    /// By currency. Rows without one have the empty key.
+    sums: BTreeMap<String, Row>,
     pub rows: u64,
-    currency: Option<Cell>,
-    has_several_currencies: bool,
+}
+
+fn add_cells(columns: &[Column], sums: &mut [Cell], row: &[Cell]) {
+    for ((column, sum), cell) in columns.iter().zip(sums).zip(row) {
+        match (sum, cell) {
+            (Cell::Count(sum), Cell::Count(more)) | (Cell::Money(sum, _), Cell::Money(more, _)) => {
+                *sum = sum.saturating_add(*more);
+            }
+            (sum @ Cell::Empty, first) if column.is_summed || column.name == "currency" => {
+                *sum = first.clone()
+            }
+            _ => {}
+        }
+    }
 }
 
 impl Totals {
     pub fn new(columns: &[Column]) -> Totals {
-        let sums = vec![Cell::Empty; columns.len()];
         Totals {
             columns: columns.to_vec(),
-            sums,
+            currency_at: columns.iter().position(|column| column.name == "currency"),
+            sums: BTreeMap::new(),
             rows: 0,
-            currency: None,
-            has_several_currencies: false,
         }
     }
 
     pub fn add(&mut self, row: &Row) {
         self.rows += 1;
-        for ((column, sum), cell) in self.columns.iter().zip(&mut self.sums).zip(row) {
-            match (sum, cell) {
-                (_, Cell::Text(_)) if column.name == "currency" => {
-                    self.has_several_currencies |=
-                        self.currency.get_or_insert_with(|| cell.clone()) != cell;
-                }
-                _ if !column.is_summed => {}
-                (Cell::Count(sum), Cell::Count(more))
-                | (Cell::Money(sum, _), Cell::Money(more, _)) => {
-                    *sum = sum.saturating_add(*more);
-                }
-                (sum @ Cell::Empty, first) => *sum = first.clone(),
-                _ => {}
-            }
-        }
+        let currency = match self.currency_at.and_then(|at| row.get(at)) {
+            Some(Cell::Text(currency)) => currency.clone(),
+            _ => String::new(),
+        };
+        let sums = self
+            .sums
+            .entry(currency)
+            .or_insert_with(|| vec![Cell::Empty; row.len()]);
+        add_cells(&self.columns, sums, row);
+    }
+
+    pub fn by_currency(&self) -> Vec<Row> {
+        let priced = self
+            .sums
+            .iter()
+            .filter(|(currency, _)| !currency.is_empty());
+        priced.map(|(_, sums)| sums.clone()).collect()
     }
 
     pub fn row(&self) -> Row {
-        let sums = self
-            .columns
-            .iter()
-            .zip(&self.sums)
-            .map(|(column, sum)| match column.kind {
-                Kind::Money | Kind::Text if self.has_several_currencies => Cell::Empty,
-                Kind::Text if column.name == "currency" => {
-                    self.currency.clone().unwrap_or(Cell::Empty)
-                }
-                _ => sum.clone(),
-            });
-        sums.collect()
+        let mut all = vec![Cell::Empty; self.columns.len()];
+        for sums in self.sums.values() {
+            add_cells(&self.columns, &mut all, sums);
+        }
+        if self.by_currency().len() > 1 {
+            let mixed = all
+                .iter_mut()
+                .filter(|sum| matches!(sum, Cell::Money(..) | Cell::Text(_)));
+            mixed.for_each(|sum| *sum = Cell::Empty);
+        }
+        all
     }
 }
 
@@ -220,6 +239,7 @@ impl Table {
             about,
             columns: columns.to_vec(),
             totals: totals.row(),
+            totals_by_currency: totals.by_currency(),
             rows_in_all: Some(rows.len()),
             rows,
             next_page: None,

@@ -158,7 +158,7 @@ pub struct Channels(BTreeMap<Seller, Sum>);
 
 impl Tally for Channels {
     fn columns(&self) -> &'static [Column] {
-        &[PARTNER, CHANNEL, ORDERS, TICKETS, AMOUNT, TOTAL, CURRENCY]
+        const { &[PARTNER, CHANNEL, ORDERS, TICKETS, AMOUNT, TOTAL, CURRENCY] }
     }
 
     fn add(&mut self, _: &EventFacts, order: &OrderFacts) {

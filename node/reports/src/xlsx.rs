@@ -90,6 +90,19 @@ impl Workbook {
         }
         let mut xml = String::from("<row/>");
         write_row(&mut xml, &totals, true);
+        let by_currency = self.totals.by_currency();
+        if by_currency.len() > 1 {
+            if self.totals.rows + by_currency.len() as u64 > SHEET_ROWS * self.sheets as u64 {
+                self.end_sheet(&std::mem::take(&mut xml))?;
+                self.begin_table()?;
+            }
+            for mut totals in by_currency {
+                if let Some(first @ Cell::Empty) = totals.first_mut() {
+                    *first = Cell::text("Total in currency");
+                }
+                write_row(&mut xml, &totals, true);
+            }
+        }
         self.end_sheet(&xml)?;
 
         let About {

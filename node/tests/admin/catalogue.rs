@@ -127,6 +127,11 @@ fn any_node_finds_and_exports_an_event_of_another_and_says_what_a_list_lacks() {
         let file = get(&format!("/v1/reports/orders?event={event}&format=csv")).send(node);
         assert!(file.header("content-disposition").starts_with("attachment"));
         assert_eq!(file.text().lines().count(), node + 2);
+        let accounting = get(&format!(
+            "/v1/reports/accounting?test_mode=true&events={event}&from=2020-01-01T00:00%2B01:00&format=ndjson"
+        ));
+        let row: serde_json::Value = serde_json::from_str(&accounting.send(node).text()).unwrap();
+        assert_eq!(row["tickets"], node + 1, "{row}");
 
         let list = get("/v1/reports/orders").send(node).json();
         if !list.to_string().contains("Wanderlust") {

@@ -274,6 +274,8 @@ fn a_list_goes_on_over_many_looks_and_events_without_a_gap() {
         let event = house.done("POST", "/v1/events?name=Derby", &plan)["event_id"]
             .as_u64()
             .expect("has an id");
+        let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 10 }";
+        house.done("PUT", &format!("/v1/events/{event}/prices"), prices);
         house.done("POST", &format!("/v1/events/{event}/open"), "");
         std::thread::scope(|threads| {
             for thread in 0..8 {
@@ -302,6 +304,11 @@ fn a_list_goes_on_over_many_looks_and_events_without_a_gap() {
             .expect("is one")
     });
     assert!(numbers.eq((1..=601).rev().chain([2, 1])));
+    let accounting = house.done("GET", "/v1/reports/accounting", "");
+    assert_eq!(
+        ["gross", "ticket_income"].map(|name| total(&accounting, name)),
+        ["6030.00"; 2]
+    );
 }
 
 #[test]

@@ -152,7 +152,44 @@ impl Walk<'_> {
             settled == ledger,
             "the settlement has {settled:?}, the ledger {ledger:?}"
         );
+        self.compare_revenue(
+            &ledger,
+            net.iter().sum::<i64>() - profit,
+            valid.concat().len(),
+        )?;
         Ok((valid, net))
+    }
+
+    fn compare_revenue(&self, ledger: &Balances, paid: i64, tickets: usize) -> Result<()> {
+        let events = self.events.map(|event| self.site.get(event, "revenue"));
+        let sum = |field: &str| -> i64 {
+            let days = events
+                .iter()
+                .flat_map(|event| event["days"].as_array().unwrap());
+            days.filter_map(|day| day["revenue"].pointer(field)?.as_i64())
+                .sum()
+        };
+        ensure!(
+            sum("/sales") + sum("/refunds") == paid,
+            "buyers paid {paid}: {events:?}"
+        );
+        ensure!(sum("/tickets") == tickets as i64);
+        ensure!(sum("/provider_fees") == self.dispute_fees());
+        for (field, account) in [
+            ("/tax/70000", "tax:7"),
+            ("/tax/190000", "tax:19"),
+            ("/ticket_income", "organiser"),
+            ("/fee_income", "fee_income"),
+            ("/commission", "partner:2"),
+            ("/platform_discounts", "promotion_cost"),
+            ("/voucher_change", "vouchers"),
+        ] {
+            ensure!(
+                sum(field) == -balance(ledger, account),
+                "{account} in {ledger:?}: {events:?}"
+            );
+        }
+        Ok(())
     }
 
     /// Returns what each buyer has not got back.

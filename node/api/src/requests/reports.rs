@@ -29,6 +29,8 @@ pub struct ReportQuery {
     /// Up to five comma-separated event IDs for the pace report. Defaults to the organiser's last three events at this
     /// venue.
     compare: Option<String>,
+    /// The end of the closed period that the settlement report shows. By default it shows the open period.
+    pub until: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -2,6 +2,7 @@
 
 import { get, send, withQuery } from "../api.js";
 import { ask, notify, problemBox, submit } from "../ask.js";
+import { chips, empty } from "../components.js";
 import { curve } from "../curve.js";
 import { bar, button, card, h, link, quiet, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
@@ -59,10 +60,10 @@ async function debtsCard({ path, href, signal, may, reload }) {
 
 /** @param {Page} page @param {string} name */
 async function shown(page, name) {
-  const { params: { step, compare }, href, signal } = page;
+  const { params: { step, compare, until }, href, signal } = page;
   const path = name === "returning-buyers" ? `/v1/reports/${name}` : `${page.path}/reports/${name}`;
   /** @type {Api["Table"]} */
-  const report = await get(withQuery(path, { step, compare }), signal);
+  const report = await get(withQuery(path, { step, compare, until }), signal);
   /** @param {string} parameter @param {(string | number)[][]} options */
   const choice = (parameter, options) => {
     const onchange = () => (location.hash = withQuery(`${href}/reports`, { report: name, [parameter]: chosen.value }));
@@ -72,14 +73,17 @@ async function shown(page, name) {
   /** @type {Api["CatalogueEvent"][]} */
   const others = name === "pace" ? (await get("/v1/catalogue?page_size=1000", signal)).events : [];
   const comparable = others.filter(({ event_id, starts_at }) => starts_at && event_id !== page.event.event_id);
+  /** @type {string[]} */
+  const closed = name === "settlement" ? (await get(`${page.path}/ledger`, signal)).closed : [];
   const { zone, revision, made_at, events_elsewhere } = report.about;
   return [
     h("div", { class: "bar spread" },
       bar(name === "sales" && choice("step", ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)])),
         name === "pace" && choice("compare", comparable.map(({ event_id, name, starts_at }) => [event_id, dated(name, starts_at)])),
+        closed.length > 0 && choice("until", closed.toReversed().map((at) => [at, t("report.until.closed", { time: time(at, zone) })])),
         name === "heat" && link(t("report.heat.map"), `${href}?by=time`)),
-      exportLinks(path, { step, compare })),
-    report.rows.length ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))] : quiet(t("report.empty")),
+      exportLinks(path, { step, compare, until })),
+    report.rows.length ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))] : empty("chart", t("report.empty")),
     (report.rows_in_all ?? 0) > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all: report.rows_in_all ?? 0 })),
     events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
     quiet([time(made_at, zone || page.zone), zone, revision !== null && t("report.revision", { revision })].filter(Boolean).join(" · ")),
@@ -89,9 +93,11 @@ async function shown(page, name) {
 /** @param {Page} page */
 export async function open(page) {
   const name = REPORTS.includes(page.params.report) ? page.params.report : "sales";
-  const links = REPORTS.map((report) => h("a", { href: `${page.href}/reports?report=${report}`, "aria-current": report === name && "true" }, t(`report.${report}`)));
+  const links = REPORTS.map((report) => [t(`report.${report}`), `${page.href}/reports?report=${report}`, report === name]);
+  const { event_id, series_id } = page.event;
+  page.heading({ actions: [link(t("accounting.of.event"), `#/accounting?events=${event_id}`, "button"), series_id && link(t("accounting.of.series"), `#/accounting?series=${event_id}`, "button")] });
   return [
-    h("nav", { class: "chips", "aria-label": t("page.reports") }, links),
+    chips(t("page.reports"), links),
     card(t(`report.${name}`), quiet(t(`report.${name}.what`)), await shown(page, name).catch((error) => problemBox(error, page.reload))),
     name === "settlement" && await debtsCard(page),
     name === "settlement" && await moneyToLookAt(page),

@@ -45,6 +45,7 @@ fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
         "/v1/catalogue",
         "/v1/attention",
         "/v1/reports/orders",
+        "/v1/reports/accounting?test_mode=true",
         "/v1/reports/tickets?format=csv",
         &recommendations,
     ] {
@@ -75,6 +76,8 @@ fn lists_searches_and_recommendations_name_nothing_of_another_organiser() {
     }
     for path in [
         format!("/v1/reports/orders?event={theirs}"),
+        format!("/v1/reports/accounting?events={theirs}"),
+        format!("/v1/reports/accounting?series={theirs}"),
         format!("/v1/live?topics=seats:{theirs}"),
         format!("/v1/events/{ours}/reports/pace?compare={theirs}"),
     ] {

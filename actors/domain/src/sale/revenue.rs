@@ -1,0 +1,202 @@
+//! Reads the ledger as revenue, for reports. Nothing here is stored, and no decision depends on it.
+//!
+//! A partner's account nets its commission against the money that it collected, and no account has discounts or
+//! tickets. Orders supply those three. From log level 3 on, a later command never changes the lines of an earlier time.
+
+use core::ops::{Range, RangeInclusive};
+
+use crate::after_sale::ReversalReason;
+use crate::ids::OrderId;
+use crate::ledger::{Account, Cause, Currency, Posting};
+use crate::price::sum;
+use crate::sale::Sale;
+
+/// `Sales` and `Refunds` add up to the five items that follow them. The last four are for information.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RevenueItem {
+    Sales,
+    /// Negative. It includes lost disputes.
+    Refunds,
+    Tax {
+        rate_ppm: u32,
+    },
+    Organiser,
+    Fees,
+    Commission,
+    /// Negative: the organiser gets this money, although no buyer paid it.
+    PlatformDiscounts,
+    Discounts,
+    /// The change in the value of unspent vouchers.
+    Vouchers,
+    ProviderFees,
+    /// A count: issued less returned.
+    Tickets,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RevenueLine {
+    pub at_ms: u64,
+    pub currency: Currency,
+    pub item: RevenueItem,
+    pub amount: i64,
+}
+
+impl Sale {
+    /// Returns the end of the numbers that `revenue_lines` takes.
+    pub fn revenue_len(&self) -> u32 {
+        self.orders_placed().max(self.books().postings_len() as u32)
+    }
+
+    /// Returns a period that contains all lines.
+    pub fn revenue_period_ms(&self) -> RangeInclusive<u64> {
+        let posted = self.books().posting(0).map(|posting| posting.at_ms);
+        let placed = self.nth_order(0).and_then(|order| self.orders.bill(order));
+        let first = posted
+            .into_iter()
+            .chain(placed.map(|bill| bill.placed_at_ms));
+        first.min().unwrap_or(u64::MAX)..=self.now_ms
+    }
+
+    /// Passes on the lines of the postings and the orders with these numbers. Only the sums over all numbers are meaningful.
+    pub fn revenue_lines(&self, numbers: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
+        let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
+            if amount != 0 && currency != [0; 3] {
+                add(RevenueLine {
+                    at_ms,
+                    currency,
+                    item,
+                    amount,
+                });
+            }
+        };
+        let currency = self.currency();
+        for number in numbers {
+            if let Some(posting) = self.books().posting(number) {
+                read_posting(posting, |currency, item, amount| {
+                    add(posting.at_ms, currency, item, amount)
+                });
+            }
+            if let Some(order) = self.nth_order(number) {
+                self.read_tickets(order, |at_ms, item, amount| {
+                    add(at_ms, currency, item, amount)
+                });
+                self.read_collected(order, |at_ms, item, amount| {
+                    add(at_ms, currency, item, amount);
+                    add(at_ms, currency, RevenueItem::Commission, amount);
+                });
+            }
+        }
+    }
+
+    /// Returns what rules take off the tickets that an order has now.
+    pub(crate) fn discount(&self, order: OrderId) -> i64 {
+        let price = self
+            .orders
+            .prices()
+            .and_then(|prices| prices.of_order(order));
+        price.map_or(0, |price| sum(price.off.iter().map(|off| off.amount)))
+    }
+
+    fn read_tickets(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
+        let case = self.case(order);
+        let mut tickets = if self.is_paid(order) {
+            self.issued(order)
+                .saturating_sub(case.map_or(0, |case| case.gone.len() as u32))
+        } else {
+            0
+        };
+        for reversal in self.reversals(order) {
+            tickets = tickets.saturating_add(reversal.tickets);
+            add(
+                reversal.at_ms,
+                RevenueItem::Tickets,
+                i64::from(reversal.tickets).wrapping_neg(),
+            );
+        }
+        let is_purchase = case.is_none_or(|case| case.chosen_at_ms.is_none());
+        if is_purchase && self.is_imported(order) {
+            return;
+        }
+        let at_ms = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
+        add(at_ms, RevenueItem::Tickets, tickets.into());
+        // An exchanged or resold ticket inherits a discount that is already counted.
+        if is_purchase {
+            let recorded = self.recorded_money(order).map(|money| money.first_discount);
+            add(
+                at_ms,
+                RevenueItem::Discounts,
+                recorded.unwrap_or_else(|| self.discount(order)),
+            );
+        }
+    }
+
+    /// Passes on what the order's partner collected and refunded, at the times when it was posted.
+    fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
+        let mut movements = self.at_partner(order);
+        // A lease is posted as sold. Its end and late reports then rewrite the first movement.
+        if let Some(money) = self.recorded_money(order)
+            && let Some(end) = money
+                .reversals
+                .iter()
+                .find(|it| it.reason == ReversalReason::Unsold)
+        {
+            let total = |movements: &[(u64, i64)]| sum(movements.iter().map(|(_, amount)| *amount));
+            let collected = total(&movements);
+            if let Some((_, first)) = movements.first_mut() {
+                *first = money.first_collected;
+            }
+            movements
+                .retain(|(at_ms, _)| self.books().postings_at(*at_ms).any(|it| it.order == order));
+            add(
+                end.at_ms,
+                RevenueItem::Sales,
+                collected.wrapping_sub(total(&movements)),
+            );
+        }
+        for (at_ms, amount) in movements {
+            add(at_ms, direction(amount), amount);
+        }
+    }
+}
+
+fn direction(amount: i64) -> RevenueItem {
+    if amount < 0 {
+        RevenueItem::Refunds
+    } else {
+        RevenueItem::Sales
+    }
+}
+
+fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, RevenueItem, i64)) {
+    use RevenueItem::*;
+    for leg in &posting.legs {
+        let (debit, credit) = (leg.amount, leg.amount.wrapping_neg());
+        // The legs that are not shares say where the money is, so they add up to what the buyer paid.
+        let paid = match posting.cause {
+            Cause::Opening => return,
+            Cause::Transfer => None,
+            Cause::Sale | Cause::Referral | Cause::Stray => Some(Sales),
+            Cause::Return | Cause::Refund | Cause::Dispute => Some(Refunds),
+            // A resale premium is in the payment or refund beside it, and is not revenue.
+            Cause::Exchange | Cause::Resale if leg.account == Account::ResaleProfit => {
+                Some(direction(credit))
+            }
+            Cause::Exchange | Cause::Resale => Some(direction(debit)),
+        };
+        match leg.account {
+            Account::Vouchers => add(leg.currency, Vouchers, credit),
+            Account::ProviderCost => add(leg.currency, ProviderFees, debit),
+            _ => {}
+        }
+        let Some(paid) = paid else { continue };
+        let (item, amount) = match leg.account {
+            Account::Tax { rate_ppm } => (Tax { rate_ppm }, credit),
+            Account::Organiser => (Organiser, credit),
+            Account::FeeIncome => (Fees, credit),
+            Account::Partner { .. } => (Commission, credit),
+            Account::PromotionCost => (PlatformDiscounts, credit),
+            _ => (paid, debit),
+        };
+        add(leg.currency, item, amount);
+    }
+}

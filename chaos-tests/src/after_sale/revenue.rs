@@ -1,0 +1,48 @@
+//! Checks the lines of the accounting report.
+
+use std::collections::BTreeMap;
+
+use domain::sale::RevenueItem::{self, *};
+
+use super::House;
+
+/// The sums by time and item.
+pub(super) type Sums = BTreeMap<(u64, RevenueItem), i64>;
+
+impl House {
+    pub(super) fn check_revenue(&mut self) {
+        let mut sums = Sums::new();
+        self.sale
+            .revenue_lines(0..self.sale.revenue_len(), &mut |line| {
+                *sums.entry((line.at_ms, line.item)).or_default() += line.amount;
+            });
+        sums.retain(|_, sum| *sum != 0);
+        let (mut tickets, mut unexplained) = (0, 0);
+        for ((_, item), sum) in &sums {
+            match item {
+                Sales | Refunds => unexplained += sum,
+                Tax { .. } | Organiser | Fees | Commission | PlatformDiscounts => {
+                    unexplained -= sum
+                }
+                Tickets => tickets += sum,
+                Discounts | Vouchers | ProviderFees => {}
+            }
+        }
+        let good = self.tickets.iter().filter(|known| known.is_good).count();
+        self.expect("the number of reported tickets", tickets, good as i64);
+        self.expect("the revenue that is on no account", unexplained, 0_i64);
+
+        let before = |end_ms: u64| {
+            Sums::from_iter(
+                sums.clone()
+                    .into_iter()
+                    .filter(|((at_ms, _), _)| *at_ms < end_ms),
+            )
+        };
+        if let Some((end_ms, reported)) = self.reported.take() {
+            self.expect("the revenue of the past", before(end_ms), reported);
+        }
+        let now_ms = self.sale.now_ms();
+        self.reported = (self.sale.level() >= 3).then(|| (now_ms, before(now_ms)));
+    }
+}

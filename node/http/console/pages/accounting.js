@@ -1,0 +1,106 @@
+// Accounting: one report over any period and any set of events.
+
+import { addDays, periodDays, PERIODS, today } from "../accounting/days.js";
+import { pickEvents } from "../accounting/event-picker.js";
+import { breakdown, statements } from "../accounting/statement.js";
+import { get, withQuery } from "../api.js";
+import { problemBox, submit } from "../ask.js";
+import { callout, chips, empty, panel } from "../components.js";
+import { bar, button, card, field, h, input, link, quiet, select, values } from "../dom.js";
+import { icon } from "../icons.js";
+import { exportLinks } from "../table.js";
+import { dated, t, time } from "../text.js";
+
+const PATH = "/v1/reports/accounting";
+const DAY = { type: "date", min: "1970-01-01", max: "9998-12-31" };
+
+/** @typedef {ReturnType<typeof viewOf>} View */
+
+/** Completes the parameters of the address. @param {Record<string, string>} params @param {Api["EventEntry"][]} all */
+function viewOf(params, all) {
+  const { events, series, organiser, basis, by = "event" } = params;
+  const seriesId = all.find(({ event_id }) => String(event_id) === series)?.series_id;
+  const ids = (events ?? series ?? "").split(",");
+  const named = all.filter((event) => ids.includes(String(event.event_id)) || (seriesId && event.series_id === seriesId));
+  const isTest = params.mode ? params.mode === "test" : (named.length ? named : all).every((event) => event.test_mode);
+  const period = params.period ?? (params.from || params.until ? "" : named.length ? "all" : "year");
+  const { from, until } = Object.hasOwn(PERIODS, period) ? periodDays(period, today()) : params;
+  const isOffered = (/** @type {Api["EventEntry"]} */ event) => event.test_mode === isTest && (!organiser || event.organiser === organiser);
+  /** @param {Record<string, unknown>} changes */
+  const href = (changes) => withQuery("#/accounting", { ...params, period, ...changes });
+  return { all, offered: all.filter(isOffered), chosen: named.filter(isOffered), isTest, period, from, until, href, filter: { events, series, organiser, basis, by } };
+}
+
+/** @param {View} view */
+function eventsLabel({ chosen, filter }) {
+  if (!filter.events && !filter.series) return filter.organiser ?? t("accounting.events.all");
+  if (chosen.length === 1) return dated(chosen[0].name, chosen[0].starts_at_local);
+  return t(filter.series && chosen.length ? "accounting.series" : "accounting.events", { name: chosen[0]?.name, count: chosen.length });
+}
+
+/** @param {View} view */
+function periodLabel({ from, until, filter }) {
+  if (!from && !until) return t("accounting.period.all");
+  const days = [from, until].map((day) => (day ? time(day, "UTC", "date") : "…")).join(" – ");
+  return t(filter.basis ? "accounting.performances" : "accounting.transactions", { days });
+}
+
+/** @param {View} view @param {() => unknown} reload */
+function filters({ all, offered, chosen, isTest, period, from, until, href, filter }, reload) {
+  const organisers = [...new Set(all.map((event) => event.organiser).filter(Boolean))].sort();
+  const mode = isTest ? "test" : "real";
+  /** @param {Record<string, unknown>} [changes] */
+  function show(changes) {
+    const given = values(form);
+    const keepsPeriod = period && given.from === (from ?? "") && given.until === (until ?? "");
+    const days = keepsPeriod ? { from: "", until: "" } : { period: given.from || given.until ? "" : "all" };
+    const address = href({ ...given, ...days, ...changes });
+    if (address === location.hash) reload();
+    else location.hash = address;
+  }
+  const anyEvents = { events: "", series: "" };
+  const onchange = () => show(anyEvents);
+  const pick = () => pickEvents(offered, chosen.map(({ event_id }) => event_id), (picked) => show({ ...anyEvents, ...picked }));
+  const form = h("form", { class: "accounting-filters", onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), show()) },
+    input(t("from"), "from", { ...DAY, value: from }),
+    input(t("until"), "until", { ...DAY, value: until }),
+    field(t("accounting.basis"), select({ name: "basis" }, [["", t("accounting.basis.transaction")], ["performance", t("accounting.basis.performance")]], filter.basis)),
+    organisers.length > 1 && field(t("accounting.organiser"), select({ name: "organiser", onchange }, [["", t("accounting.organiser.all")], ...organisers.map((name) => [name, name])], filter.organiser)),
+    all.some((event) => event.test_mode !== isTest) &&
+      field(t("accounting.mode"), select({ name: "mode", onchange }, ["real", "test"].map((name) => [name, t(`accounting.mode.${name}`)]), mode)),
+    bar(button([icon("calendar"), t("accounting.pick")], pick), submit(t("accounting.show"))));
+  const periods = [...Object.keys(PERIODS), "all"].map((name) => [t(`accounting.period.${name}`), href({ period: name, from: "", until: "" }), name === period]);
+  return h("div", { class: "unprinted" }, card(null, chips(t("accounting.period"), periods), form));
+}
+
+/** @param {Page} page @param {View} view */
+async function results(page, view) {
+  const { from, until, isTest, filter, href } = view;
+  if (from && until && until < from) throw new Error(t("accounting.reversed"));
+  const query = { ...filter, from, until: until && addDays(until, 1), test_mode: isTest || null };
+  /** @type {Api["Table"]} */
+  const report = await get(withQuery(PATH, query), page.signal);
+  const scope = `${eventsLabel(view)} · ${periodLabel(view)}`;
+  page.heading({ subtitle: scope, actions: report.rows.length > 0 && [exportLinks(PATH, query), button(t("accounting.print"), () => print())] });
+  if (!report.rows.length) {
+    return empty("chart", t("accounting.empty"), t("accounting.empty.hint"),
+      (from || until) && link(t("accounting.empty.all"), href({ period: "all", from: "", until: "" }), "button"));
+  }
+  const groupings = ["event", "day", "month"].map((by) => [t(`accounting.by.${by}`), href({ by }), by === filter.by]);
+  return [
+    h("h2", { class: "accounting-print" }, `${t("page.accounting")} · ${scope}`),
+    isTest && callout("warn", t("accounting.test")),
+    statements(report),
+    panel({ title: t("accounting.breakdown"), actions: h("div", { class: "unprinted" }, chips(t("accounting.breakdown"), groupings)) }, breakdown(report)),
+    quiet(t("accounting.method")),
+  ];
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  /** @type {Api["EventList"]} */
+  const { events } = await get("/v1/events", page.signal);
+  if (!events.length) return empty("chart", t("accounting.empty"), t("accounting.empty.hint"));
+  const view = viewOf(page.params, events.filter(({ state }) => state !== "reserved"));
+  return [filters(view, page.reload), await results(page, view).catch((error) => problemBox(error, page.reload))];
+}

@@ -1,0 +1,151 @@
+//! The accounting report: the daily revenue of several events, added up by event, day or month.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
+
+use crate::Kind::{Count, Moment, Money, Text};
+use crate::{About, Cell, Column, EventFacts, Row, Table};
+
+type Amount = (&'static str, fn(&Revenue) -> i64);
+
+/// A column for each tax rate stands between these two groups.
+const BEFORE_RATES: [Amount; 3] = [
+    ("sales", |it| it.sales),
+    ("refunds", |it| it.refunds),
+    ("gross", gross),
+];
+const AFTER_RATES: [Amount; 9] = [
+    ("tax", tax),
+    ("net", |it| gross(it).wrapping_sub(tax(it))),
+    ("ticket_income", |it| it.ticket_income),
+    ("fee_income", |it| it.fee_income),
+    ("commission", |it| it.commission),
+    ("platform_discounts", |it| it.platform_discounts),
+    ("discounts", |it| it.discounts),
+    ("voucher_change", |it| it.voucher_change),
+    ("provider_fees", |it| it.provider_fees),
+];
+
+fn gross(revenue: &Revenue) -> i64 {
+    revenue.sales.wrapping_add(revenue.refunds)
+}
+
+fn tax(revenue: &Revenue) -> i64 {
+    revenue.tax.values().copied().fold(0, i64::wrapping_add)
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Group {
+    /// The start and the ID.
+    Event(i64, u64),
+    Dates(String),
+}
+
+pub struct Accounting {
+    about: About,
+    by: AccountingRows,
+    /// The first cells of a row and its sums, by currency and group.
+    rows: BTreeMap<(String, Group), (Row, Revenue)>,
+}
+
+impl Accounting {
+    pub fn new(about: About, by: AccountingRows) -> Accounting {
+        Accounting {
+            about,
+            by,
+            rows: BTreeMap::new(),
+        }
+    }
+
+    pub fn add(&mut self, event: &EventFacts, revenue: DailyRevenue) {
+        for day in revenue.days {
+            let group = match self.by {
+                AccountingRows::Event => Group::Event(event.starts_at_ms, event.event_id),
+                AccountingRows::Day => Group::Dates(day.day),
+                AccountingRows::Month => {
+                    Group::Dates(day.day.chars().take("2027-01".len()).collect())
+                }
+            };
+            let row = self.rows.entry((day.currency, group));
+            let (_, sum) = row
+                .or_insert_with_key(|(_, group)| (first_cells(group, event), Revenue::default()));
+            add(sum, day.revenue);
+        }
+    }
+
+    pub fn into_table(self) -> Table {
+        let rates: BTreeSet<u32> = self
+            .rows
+            .values()
+            .flat_map(|(_, sum)| sum.tax.keys().copied())
+            .collect();
+        let mut columns = match self.by {
+            AccountingRows::Event => vec![
+                Column::new("event", Text),
+                Column::new("starts_at", Moment),
+                Column::new("zone", Text),
+                Column::new("event_id", Text),
+            ],
+            AccountingRows::Day => vec![Column::new("day", Text)],
+            AccountingRows::Month => vec![Column::new("month", Text)],
+        };
+        columns.extend([
+            Column::new("currency", Text),
+            Column::summed("tickets", Count),
+        ]);
+        columns.extend(BEFORE_RATES.map(|(name, _)| Column::summed(name, Money)));
+        columns.extend(rates.iter().map(|rate_ppm| Column {
+            name: format!("tax_{}_percent", f64::from(*rate_ppm) / 10_000.0).into(),
+            ..Column::summed("", Money)
+        }));
+        columns.extend(AFTER_RATES.map(|(name, _)| Column::summed(name, Money)));
+
+        let rows = self
+            .rows
+            .into_iter()
+            .map(|((currency, _), (mut row, sum))| {
+                let decimals = units::currency::exponent(&currency).unwrap_or(0) as u8;
+                let money = |minor| Cell::Money(minor, decimals);
+                row.extend([Cell::Text(currency), Cell::Count(sum.tickets)]);
+                row.extend(BEFORE_RATES.map(|(_, amount)| money(amount(&sum))));
+                row.extend(
+                    rates
+                        .iter()
+                        .map(|rate| money(sum.tax.get(rate).copied().unwrap_or(0))),
+                );
+                row.extend(AFTER_RATES.map(|(_, amount)| money(amount(&sum))));
+                row
+            });
+        Table::new(self.about, &columns, rows.collect())
+    }
+}
+
+fn first_cells(group: &Group, event: &EventFacts) -> Row {
+    match group {
+        Group::Dates(dates) => vec![Cell::text(dates)],
+        Group::Event(..) => vec![
+            Cell::text(&event.name),
+            event.start().map_or(Cell::Empty, Cell::Moment),
+            Cell::text(event.zone.name()),
+            Cell::text(event.event_id),
+        ],
+    }
+}
+
+fn add(sum: &mut Revenue, more: Revenue) {
+    let add = |sum: &mut i64, more: i64| *sum = sum.wrapping_add(more);
+    add(&mut sum.tickets, more.tickets);
+    add(&mut sum.sales, more.sales);
+    add(&mut sum.refunds, more.refunds);
+    add(&mut sum.ticket_income, more.ticket_income);
+    add(&mut sum.fee_income, more.fee_income);
+    add(&mut sum.commission, more.commission);
+    add(&mut sum.platform_discounts, more.platform_discounts);
+    add(&mut sum.discounts, more.discounts);
+    add(&mut sum.voucher_change, more.voucher_change);
+    add(&mut sum.provider_fees, more.provider_fees);
+    for (rate, amount) in more.tax {
+        add(sum.tax.entry(rate).or_default(), amount);
+    }
+}

@@ -1,0 +1,103 @@
+//! Adds up one event's revenue by day, in steps between which the sale goes on.
+
+use std::collections::BTreeMap;
+use std::ops::{Range, RangeInclusive};
+
+use domain::Sale;
+use domain::ledger::Currency;
+use domain::sale::{RevenueItem, RevenueLine};
+use onsale_api::accounting::{DailyRevenue, Revenue, RevenueDay};
+use onsale_api::ledger::currency_name;
+use onsale_api::time_zone::Zone;
+
+const DAY_MS: i64 = 86_400_000;
+
+pub struct RevenueWalk {
+    zone: Zone,
+    period_ms: Range<u64>,
+    /// The numbers that are left, and how many postings the ledger had at the first step.
+    progress: Option<(Range<u32>, u32)>,
+    /// By days since 1970 at the venue.
+    days: BTreeMap<(i64, Currency), Revenue>,
+}
+
+pub fn overlaps(period_ms: &Range<u64>, active_ms: &RangeInclusive<u64>) -> bool {
+    period_ms.start <= *active_ms.end() && *active_ms.start() < period_ms.end
+}
+
+impl RevenueWalk {
+    pub fn new(zone: Zone, period_ms: Range<u64>) -> RevenueWalk {
+        RevenueWalk {
+            zone,
+            period_ms,
+            progress: None,
+            days: BTreeMap::new(),
+        }
+    }
+
+    /// Reads up to `size` orders and postings, and returns whether the walk is complete.
+    pub fn step(&mut self, sale: &Sale, size: u32) -> bool {
+        // The walk ends at the time of its first step, so that it sees both halves of a transaction or neither.
+        self.period_ms.end = self.period_ms.end.min(sale.now_ms() + 1);
+        if !overlaps(&self.period_ms, &sale.revenue_period_ms()) {
+            return true;
+        }
+        let all = (0..sale.revenue_len(), sale.books().postings_len() as u32);
+        let (left, postings) = self.progress.take().unwrap_or(all);
+        let next = left.end.min(left.start.saturating_add(size));
+        sale.revenue_lines(left.start..next, &mut |line| self.add(line));
+        if next < left.end {
+            self.progress = Some((next..left.end, postings));
+            return false;
+        }
+        // If more was posted within that same millisecond, it starts again.
+        let later = sale.books().posting(postings);
+        let is_complete = later.is_none_or(|posting| posting.at_ms >= self.period_ms.end);
+        if !is_complete {
+            self.days.clear();
+        }
+        is_complete
+    }
+
+    fn add(&mut self, line: RevenueLine) {
+        if !self.period_ms.contains(&line.at_ms) {
+            return;
+        }
+        let day = self
+            .zone
+            .local(line.at_ms as i64)
+            .clock_ms()
+            .div_euclid(DAY_MS);
+        let revenue = self.days.entry((day, line.currency)).or_default();
+        let sum = match line.item {
+            RevenueItem::Sales => &mut revenue.sales,
+            RevenueItem::Refunds => &mut revenue.refunds,
+            RevenueItem::Tax { rate_ppm } => revenue.tax.entry(rate_ppm).or_default(),
+            RevenueItem::Organiser => &mut revenue.ticket_income,
+            RevenueItem::Fees => &mut revenue.fee_income,
+            RevenueItem::Commission => &mut revenue.commission,
+            RevenueItem::PlatformDiscounts => &mut revenue.platform_discounts,
+            RevenueItem::Discounts => &mut revenue.discounts,
+            RevenueItem::Vouchers => &mut revenue.voucher_change,
+            RevenueItem::ProviderFees => &mut revenue.provider_fees,
+            RevenueItem::Tickets => &mut revenue.tickets,
+        };
+        *sum = sum.wrapping_add(line.amount);
+    }
+
+    pub fn finish(self) -> DailyRevenue {
+        let utc = Zone::default();
+        let days = self
+            .days
+            .into_iter()
+            .filter(|(_, revenue)| *revenue != Revenue::default());
+        let days = days.map(|((day, currency), revenue)| RevenueDay {
+            day: utc.civil(day * DAY_MS).date().to_string(),
+            currency: currency_name(currency),
+            revenue,
+        });
+        DailyRevenue {
+            days: days.collect(),
+        }
+    }
+}

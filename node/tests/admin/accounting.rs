@@ -1,0 +1,205 @@
+//! The accounting report over several events. `money_walk` checks its sums after exchanges, seasons and disputes.
+
+use serde_json::{Value, json};
+
+use crate::admin::ask::until;
+use crate::admin::matrix::house::{House, OURS, moment, now_ms};
+
+const DAY_MS: u64 = 86_400_000;
+
+/// Two tickets cost 214.00 after their discount, with 14.00 tax. The fee has 1.90 tax.
+const EUROS: &str = r#"currency = "EUR"
+tax = 7
+type = { id = "adult" }
+prices = { Any = "133.75" }
+fee = { name = "Booking", amount = "11.90", per = "order", tax = 19 }
+rule = { id = "early", kind = "percent", off = 20 }
+"#;
+const YEN: &str = r#"currency = "JPY"
+tax = { rate = 10, included = false }
+type = { id = "adult" }
+prices = { Any = 5000 }
+"#;
+
+/// Creates an event and sells two tickets. Returns its ID, its path and the order's path.
+fn sell(house: &House, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
+    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 20)).unwrap();
+    let create = format!(
+        "/v1/events?name=Aida&organiser={OURS}&test_mode={test_mode}&starts_at={}",
+        moment(starts_ms)
+    );
+    let id = house.done("POST", &create, &plan)["event_id"]
+        .as_u64()
+        .unwrap();
+    let path = format!("/v1/events/{id}");
+    house.done("PUT", &format!("{path}/prices"), prices);
+    house.done("POST", &format!("{path}/open"), "");
+    let cart = house.done(
+        "POST",
+        &format!("{path}/counter/holds"),
+        r#"{"lines": [{"quantity": 2}]}"#,
+    );
+    let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+    let order = house.done(
+        "POST",
+        &format!("{path}/counter/orders"),
+        &order.to_string(),
+    );
+    let order = format!("{path}/orders/{}", order["order_id"].as_str().unwrap());
+    (id, path, order)
+}
+
+/// Returns some columns of each currency's totals, separated by spaces.
+fn totals(house: &House, path: &str, names: &str) -> Vec<String> {
+    let table = house.done("GET", path, "");
+    let columns = table["columns"].as_array().unwrap();
+    let line = |row: &Value| {
+        let at = |name: &str| {
+            columns
+                .iter()
+                .position(|column| column["name"] == name)
+                .expect(name)
+        };
+        let cells = names.split(' ').map(|name| row[at(name)].to_string());
+        Vec::from_iter(cells).join(" ").replace('"', "")
+    };
+    table["totals_by_currency"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(line)
+        .collect()
+}
+
+fn report(house: &House, query: &str, names: &str) -> Vec<String> {
+    totals(house, &format!("/v1/reports/accounting?{query}"), names)
+}
+
+#[test]
+fn report_keeps_currencies_and_test_money_apart() {
+    let (house, soon) = (House::start(), now_ms() + 30 * DAY_MS);
+    let (first, path, _) = sell(&house, EUROS, soon, false);
+    sell(&house, EUROS, soon + DAY_MS, false);
+    let (yen, ..) = sell(&house, YEN, soon + 2 * DAY_MS, false);
+    let (test, ..) = sell(&house, EUROS, soon, true);
+    for by in ["by=event", "by=day", "by=month"] {
+        assert_eq!(
+            report(
+                &house,
+                by,
+                "currency tickets gross tax_7_percent tax_10_percent tax_19_percent net fee_income commission discounts"
+            ),
+            [
+                "EUR 4 451.80 28.00 0.00 3.80 420.00 20.00 0.00 107.00",
+                "JPY 2 11000 0 1000 0 10000 0 0 0"
+            ]
+        );
+    }
+    let gross = |query: &str| report(&house, query, "gross").join(" ");
+    assert_eq!(gross("test_mode=true"), "225.90");
+    assert_eq!(
+        gross(&format!("events={first},{yen},{first}")),
+        "225.90 11000"
+    );
+    assert_eq!(gross(&format!("series={yen}")), "11000");
+    assert_eq!(
+        gross(&format!(
+            "basis=performance&from={}",
+            moment(soon + DAY_MS / 2)
+        )),
+        "225.90 11000"
+    );
+    assert_eq!(gross(&format!("from={}", moment(soon))), "");
+    assert_eq!(gross("organiser=Nobody"), "");
+
+    let get = |path: &str| house.ask(house.local.operator_key(), "GET", path, "");
+    for wrong in [
+        format!("events={first},{test}").as_str(),
+        "events=",
+        "from=May",
+        "from=2030-01-02&until=2030-01-01",
+    ] {
+        assert_eq!(
+            get(&format!("/v1/reports/accounting?{wrong}")).status,
+            400,
+            "{wrong}"
+        );
+    }
+    assert_eq!(
+        totals(&house, "/v1/reports/orders", "discount fees tax"),
+        ["160.50 35.70 47.70", "0 0 1000"]
+    );
+    assert_eq!(
+        totals(&house, "/v1/reports/tickets", "discount"),
+        ["160.50", "0"]
+    );
+    for file in [
+        "/v1/reports/accounting".into(),
+        format!("{path}/reports/sales"),
+        format!("{path}/reports/settlement"),
+    ] {
+        let text = get(&format!("{file}?format=csv")).text();
+        assert!(
+            text.contains(&format!("\"Aida\",{}", &moment(soon)[..16])),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn closed_period_survives_a_refund_and_archiving() {
+    let house = House::start_with(|config| config.sale.rest_after_s = 1);
+    let (_, path, order) = sell(&house, EUROS, now_ms() + 30 * DAY_MS, false);
+    let end_ms = now_ms() + 1;
+    until("the period is over", || (now_ms() > end_ms).then_some(()));
+    let end = moment(end_ms);
+    house.done(
+        "POST",
+        &format!("{path}/books/close"),
+        &json!({ "until": end }).to_string(),
+    );
+    house.done(
+        "POST",
+        &format!("{order}/take-back"),
+        r#"{"places": [1], "reason": "ill"}"#,
+    );
+    house.done(
+        "POST",
+        &format!("{order}/refund-paid"),
+        r#"{"amount": "107"}"#,
+    );
+    let check = || {
+        let names = "tickets sales refunds tax ticket_income commission discounts";
+        assert_eq!(
+            report(&house, &format!("until={end}"), names),
+            ["2 225.90 0.00 15.90 200.00 0.00 53.50"]
+        );
+        assert_eq!(
+            report(&house, &format!("from={end}"), names),
+            ["-1 0.00 -107.00 -7.00 -100.00 0.00 0.00"]
+        );
+    };
+    check();
+    let owed = |query: &str| {
+        house.done("GET", &format!("{path}/reports/settlement?{query}"), "")["rows"][0][5].take()
+    };
+    assert_eq!(
+        [owed(&format!("until={end}")), owed("")],
+        ["200.00", "100.00"]
+    );
+
+    house.done("POST", &format!("{path}/close"), "");
+    let is_archived = || {
+        let metrics = tools::local::api::metrics(&house.local.nodes()[0].http_address).unwrap();
+        metrics.lines().any(|line| line == "onsale_sale_resting 1")
+    };
+    until(
+        "the event is archived, although it is being reported",
+        || {
+            check();
+            is_archived().then_some(())
+        },
+    );
+    check();
+    assert!(is_archived());
+}
