@@ -31,6 +31,7 @@ mod session;
 mod settlement;
 mod shop_hosting;
 mod sites;
+mod team;
 mod terms;
 mod top;
 

@@ -70,7 +70,12 @@ impl ApiKey {
             return Err(MapRejection::BadValue);
         }
         if let Some(access) = access {
-            let texts = [&access.organiser, &access.holder, &access.password_hash];
+            let texts = [
+                &access.organiser,
+                &access.holder,
+                &access.password_hash,
+                &access.console_url,
+            ];
             let is_short = texts.iter().all(|text| text.len() <= TEXT_MAX);
             if access.role() == pb::Role::Unspecified || *operator || !is_short {
                 return Err(MapRejection::BadValue);
@@ -104,10 +109,62 @@ impl Map {
         }
     }
 
+    /// The comparison makes a password link work once, whichever nodes it is used at.
+    pub(super) fn replace_key(&mut self, replace: &pb::ReplaceKey) -> Result<(), MapRejection> {
+        let (Some(before), Some(after)) = (&replace.before, &replace.after) else {
+            return Err(MapRejection::BadValue);
+        };
+        let (before, after) = (ApiKey::read(before)?, ApiKey::read(after)?);
+        if after.access.is_none() || ![0, before.partner].contains(&after.partner) {
+            return Err(MapRejection::BadValue);
+        }
+        let stored = self
+            .keys
+            .get_mut(&after.key_id)
+            .ok_or(MapRejection::UnknownKey)?;
+        if *stored != before {
+            return Err(MapRejection::KeyExists);
+        }
+        *stored = after;
+        Ok(())
+    }
+
     pub(super) fn revoke_key(&mut self, revoke: &pb::RevokeKey) -> Result<(), MapRejection> {
         match self.keys.remove(&revoke.key_id) {
             Some(_) => Ok(()),
             None => Err(MapRejection::UnknownKey),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn user(password: &str) -> pb::PutKey {
+        let access = pb::Access {
+            role: pb::Role::Sre.into(),
+            password_hash: password.into(),
+            ..Default::default()
+        };
+        pb::PutKey {
+            key_id: "anna".into(),
+            access: Some(access),
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn only_the_first_of_two_concurrent_replacements_applies() {
+        let to = |password| pb::ReplaceKey {
+            before: Some(user("old").into()),
+            after: Some(user(password).into()),
+        };
+        let mut map = Map::default();
+        assert_eq!(map.replace_key(&to("first")), Err(MapRejection::UnknownKey));
+        map.put_key(&user("old")).unwrap();
+        map.replace_key(&to("first")).unwrap();
+        assert_eq!(map.replace_key(&to("second")), Err(MapRejection::KeyExists));
+        assert_eq!(map.keys["anna"].put(), user("first"));
     }
 }

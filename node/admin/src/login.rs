@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use cluster::map::ApiKey;
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::Refused;
@@ -35,18 +36,35 @@ impl Admin {
         password: String,
         life: Duration,
     ) -> Result<Token, Problem> {
-        let name = name.trim().to_lowercase();
+        let user = self.check_password(&name, password).await?;
+        let token = self.stand_in(&user.key_id, life).await?;
+        // A password that was replaced during the check must not get a session of the new one.
+        if self.parts.cluster.map().keys.get(&user.key_id) != Some(&user) {
+            return Err(Problem::new(
+                Reason::Conflict,
+                "the account was changed at the same time. Try again",
+            ));
+        }
+        Ok(token)
+    }
+
+    /// Returns the user as stored before the check.
+    pub(crate) async fn check_password(
+        &self,
+        name: &str,
+        password: String,
+    ) -> Result<ApiKey, Problem> {
         // The same answer for a wrong name and a wrong password reveals no usernames.
         let mut refusal = Problem::new(Reason::Unauthenticated, "incorrect username or password");
-        let candidates = usernames::candidates(&self.parts.cluster.map(), &name);
-        for key_id in candidates {
+        let map = self.parts.cluster.map();
+        for key_id in usernames::candidates(&map, name) {
             let known = self.parts.door.password(&key_id);
             match self
                 .passwords
                 .are_right(&key_id, password.clone(), known)
                 .await
             {
-                Ok(true) => return self.stand_in(&key_id, life).await,
+                Ok(true) => return map.keys.get(&key_id).cloned().ok_or(refusal),
                 Ok(false) => {}
                 Err(why) => refusal = not_looked(why),
             }

@@ -9,7 +9,6 @@ use domain::policy::SellerKind;
 use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_auth::role::Role;
 
 use crate::Admin;
 use crate::commands::OPERATOR;
@@ -75,7 +74,7 @@ impl OrderScope {
 impl Admin {
     /// Returns `None` for roles whose permissions apply to all partners.
     pub(crate) fn order_scope(&self, by: &Operator) -> Option<OrderScope> {
-        (by.role == Role::BoxOffice).then(|| {
+        by.role.is_clerk().then(|| {
             let map = self.parts.cluster.map();
             let stated = map
                 .keys
@@ -87,6 +86,7 @@ impl Admin {
                     Some(true)
                 } else {
                     stated
+                        .or((by.sells_as == Some(crate::house_box_office::SELLER)).then_some(true))
                 },
             }
         })

@@ -12,20 +12,21 @@ use onsale_api::operation::{Answer, KeyToMake, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{KeyList, KeyView, NewKey, PartnerList, PartnerView};
 use onsale_api::text::moment_text;
-use onsale_auth::role::Role;
+use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{key, username};
 use prost::Message as _;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutKey, RevokeKey};
+use ring::hmac;
 
 use crate::key_history::KeyHistory;
 use crate::ledger::apart;
 use crate::login::not_looked;
 use crate::refusals::map_failed;
 use crate::usernames::{self, organiser_of};
-use crate::{Admin, order_scope, shop};
+use crate::{Admin, house_box_office, order_scope, shop};
 
 /// Older versions know partners and operators only.
 const LEVEL: Level = 2;
@@ -70,14 +71,16 @@ impl Admin {
                 Err(Problem::rejected(Rejection::KeyReused).into())
             };
         }
-        // The shop's ID is neither counted nor assigned.
-        let reserved = shop::partner();
-        let last = map
+        // The IDs of the shop and the house's box office, which follows it, are neither counted nor assigned.
+        let reserved = [shop::partner(), house_box_office::partner()];
+        let mut last = map
             .partners
             .values()
-            .rfind(|known| **known != reserved)
+            .rfind(|known| !reserved.contains(known))
             .map_or(0, |known| known.id);
-        let last = last + u32::from(last == reserved.id - 1);
+        for partner in &reserved {
+            last += u32::from(last == partner.id - 1);
+        }
         let id = match partner_id {
             Some(id) => id,
             None => last.checked_add(1).ok_or_else(|| {
@@ -128,7 +131,14 @@ impl Admin {
     }
 
     /// Makes a key for no more than whoever asks may do.
-    pub async fn make_key(&self, by: &Operator, asked: KeyToMake) -> Answer<NewKey> {
+    ///
+    /// A retry gets the same key. Secrets are not stored, so after a restart or at another node it gets a replacement.
+    pub async fn make_key(
+        &self,
+        by: &Operator,
+        call: IdempotencyKey,
+        asked: KeyToMake,
+    ) -> Answer<NewKey> {
         let KeyToMake {
             partner_id,
             role,
@@ -164,21 +174,27 @@ impl Admin {
                 from_ms,
                 until_ms,
                 holder,
-                password_hash: String::new(),
                 all_orders,
+                ..Default::default()
             });
         let failed = |error: anyhow::Error| Problem::new(Reason::Internal, error.to_string());
-        let made = key::make(random().map_err(failed)?);
+        let fresh = random().map_err(failed)?;
+        let seed = hmac::Key::new(hmac::HMAC_SHA512, self.key_seed.get_or_init(|| fresh));
+        let bytes = hmac::sign(&seed, format!("{} {}", call.0, by.key_id).as_bytes());
+        let made = key::make(std::array::from_fn(|at| bytes.as_ref()[at]));
+        let earlier = self.key_added_with(by, call).await?;
         let (put, text) = match (person, access) {
             (Some(person), Some(access)) => {
                 self.must_have_reached(LEVEL)?;
-                let key_id =
-                    usernames::new_id(&self.parts.cluster.map(), &person.name, &organiser)?;
+                let key_id = match &earlier {
+                    Some(key_id) if username::bare(key_id) == person.name => key_id.clone(),
+                    _ => usernames::new_id(&self.parts.cluster.map(), &person.name, &organiser)?,
+                };
                 let password = match person.password {
                     Some(password) => password,
                     None => made.text.rsplit('_').next().unwrap_or_default().to_owned(),
                 };
-                let salt = random().map_err(failed)?;
+                let salt = std::array::from_fn(|at| made.salt[at]);
                 let hash = self.passwords.hash(password.clone(), salt).await;
                 let hash = hash.map_err(not_looked)?.map_err(failed)?;
                 let access = log::Access {
@@ -212,10 +228,25 @@ impl Admin {
             self.add_shop_partner().await.map_err(map_failed)?;
         }
         let key_id = put.key_id.clone();
-        let put = self.parts.cluster.change_map(Change::PutKey(put));
-        let map = author::concerning(&organiser, put)
-            .await
-            .map_err(map_failed)?;
+        let mut map = self.parts.cluster.map();
+        if map
+            .keys
+            .get(&key_id)
+            .is_none_or(|stored| stored.put() != put)
+        {
+            if let Some(earlier) = earlier {
+                let first = map
+                    .keys
+                    .get(&earlier)
+                    .filter(|first| without_secret(first.put()) == without_secret(put.clone()));
+                let first = first.ok_or_else(|| Problem::rejected(Rejection::KeyReused))?;
+                self.revoke(by, &earlier, Some(first)).await?;
+            }
+            let put = self.parts.cluster.change_map(Change::PutKey(put));
+            map = author::concerning(&organiser, put)
+                .await
+                .map_err(map_failed)?;
+        }
         let history = self.key_history().await?;
         let view = map.keys.get(&key_id).map(|key| key_view(key, by, &history));
         Ok(NewKey {
@@ -227,8 +258,26 @@ impl Admin {
         })
     }
 
+    /// Returns the ID of the key or user that an earlier attempt at this request added.
+    pub(crate) async fn key_added_with(
+        &self,
+        by: &Operator,
+        call: IdempotencyKey,
+    ) -> Answer<Option<String>> {
+        // Once this empty entry is applied here, so is any earlier attempt.
+        author::within(None, self.record_call())
+            .await
+            .map_err(map_failed)?;
+        let (trail, actor) = (self.parts.cluster.trail(), by.key_id.clone());
+        let find = move || {
+            let own = added_with(&trail, "put_key", call).filter(|(by, _)| *by == actor);
+            own.last()?.1.strip_prefix("key ").map(String::from)
+        };
+        Ok(apart(find).await?)
+    }
+
     /// Refuses a key that would last longer than the key that makes it.
-    fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
+    pub(crate) fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
         let map = self.parts.cluster.map();
         let own = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
         let ends_ms = own.map_or(0, |access| access.until_ms);
@@ -278,7 +327,7 @@ impl Admin {
             let (history, map) = (self.key_history().await?, self.parts.cluster.map());
             let created: Vec<&ApiKey> = (creators.iter().flat_map(|id| history.descendants(id)))
                 .filter_map(|id| map.keys.get(id))
-                .filter(|key| by.knows(organiser_of(key)) && by.role.may_dismiss(role_of(key)))
+                .filter(|key| by.knows(organiser_of(key)) && by.role.may_manage(roles_of(key)))
                 .collect();
             if created.is_empty() {
                 return outcome;
@@ -295,8 +344,8 @@ impl Admin {
         if by.organiser.is_some() {
             // A key that this node has not heard of yet may be anybody's.
             let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
-            let role = role_of(key.ok_or_else(unknown)?);
-            if !by.role.may_dismiss(role) {
+            let role = roles_of(key.ok_or_else(unknown)?);
+            if !by.role.may_manage(role) {
                 let why = format!("only an operator can revoke a key with the role {role}");
                 return Err(Problem::new(Reason::Forbidden, why).into());
             }
@@ -311,42 +360,60 @@ impl Admin {
     }
 }
 
-/// Finds the partner that an earlier request with this idempotency key added. Its audit record is in the same log entry.
-fn partner_added_with(trail: &Trail, key: IdempotencyKey) -> Option<u32> {
-    let mut added = trail
+/// Returns the actor and subject of each change made with an idempotency key. A change and its record share a log entry.
+fn added_with<'a>(
+    trail: &'a Trail,
+    change: &'a str,
+    key: IdempotencyKey,
+) -> impl Iterator<Item = (String, &'a str)> {
+    let records = trail
         .iter()
-        .filter(|record| record.change == "put_partner" && record.rejection == 0);
-    let record = added.find(|record| {
-        log::Byline::decode(record.byline.clone())
-            .is_ok_and(|byline| byline.call[..] == key.0.to_be_bytes())
-    })?;
-    record.subject.strip_prefix("partner ")?.parse().ok()
+        .filter(move |record| record.change == change && record.rejection == 0);
+    records.filter_map(move |record| {
+        let byline = log::Byline::decode(record.byline.clone()).ok()?;
+        (byline.call[..] == key.0.to_be_bytes()).then_some((byline.actor, record.subject.as_str()))
+    })
 }
 
-fn role_of(key: &ApiKey) -> Role {
+fn partner_added_with(trail: &Trail, key: IdempotencyKey) -> Option<u32> {
+    let (_, subject) = added_with(trail, "put_partner", key).next()?;
+    subject.strip_prefix("partner ")?.parse().ok()
+}
+
+/// Removes what differs between two attempts at one request.
+fn without_secret(mut put: PutKey) -> PutKey {
+    if !put.hash.is_empty() {
+        (put.key_id, put.salt, put.hash) = Default::default();
+    } else if let Some(access) = &mut put.access {
+        access.password_hash.clear();
+    }
+    put
+}
+
+pub(crate) fn roles_of(key: &ApiKey) -> Roles {
     let plain = if key.operator {
         Role::Operator
     } else {
         Role::Partner
     };
-    let named = key
-        .access
+    key.access
         .as_ref()
-        .and_then(|access| Role::of(access.role()));
-    named.unwrap_or(plain)
+        .and_then(Roles::of)
+        .unwrap_or(plain.into())
 }
 
 fn key_view(key: &ApiKey, by: &Operator, history: &KeyHistory) -> KeyView {
     let shown = |key_id: &str| username::shown(key_id, by.organiser.as_deref()).to_owned();
     let (creator, created_ms) = history.creation(&key.key_id).unzip();
     let access = key.access.clone().unwrap_or_default();
-    let role = role_of(key);
+    let role = roles_of(key);
     let at = |ms: u64| (ms != 0).then(|| moment_text(ms));
     KeyView {
         key_id: shown(&key.key_id),
         partner_id: key.partner,
-        operator: role == Role::Operator,
+        operator: role.has(Role::Operator),
         role: role.name().into(),
+        more_roles: role.iter().skip(1).map(|role| role.name().into()).collect(),
         from: at(access.from_ms),
         until: at(access.until_ms),
         logs_in: !access.password_hash.is_empty(),

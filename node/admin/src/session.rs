@@ -118,7 +118,7 @@ impl Admin {
         self.parts.settings.has_tls
     }
 
-    async fn must_have_signing_key(&self) -> Result<(), Problem> {
+    pub(crate) async fn must_have_signing_key(&self) -> Result<(), Problem> {
         if self.parts.place.pass_keys().is_empty()
             && let Err(Refusal::Problem(problem)) = self.make_pass_key().await
         {

@@ -11,7 +11,7 @@ pub(crate) fn organiser_of(key: &ApiKey) -> &str {
     key.access.as_ref().map_or("", |access| &access.organiser)
 }
 
-fn named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
+pub(crate) fn named<'a>(map: &'a Map, name: &str) -> impl Iterator<Item = &'a ApiKey> + use<'a> {
     let prefix = format!("{name}{SEPARATOR}");
     let suffixed = map.keys.range(prefix.clone()..).map(|(_, key)| key);
     map.keys
@@ -41,19 +41,22 @@ pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, P
     })
 }
 
-/// Returns the key IDs to try for a sign-in as `name` or `organiser/name`, in lower case. There is always at least
+/// Returns the key IDs to try for a sign-in as `name` or `organiser/name`. There is always at least
 /// one, so that an unknown name takes as long as a wrong password.
 pub(crate) fn candidates(map: &Map, typed: &str) -> Vec<String> {
+    let typed = typed.trim().to_lowercase();
     let (organiser, name) = typed.rsplit_once('/').unzip();
-    let users = named(map, name.unwrap_or(typed).trim())
+    let name = name.unwrap_or(&typed).trim();
+    // An invitation stores an address in its ASCII spelling.
+    let ascii = onsale_api::team::username(name)
+        .ok()
+        .filter(|ascii| ascii != name);
+    let users = named(map, name)
+        .chain(ascii.iter().flat_map(|ascii| named(map, ascii)))
         .filter(|key| organiser.is_none_or(|own| organiser_of(key).to_lowercase() == own.trim()));
     let ids: Vec<_> = users
         .take(CANDIDATES_MAX)
         .map(|key| key.key_id.clone())
         .collect();
-    if ids.is_empty() {
-        vec![typed.to_owned()]
-    } else {
-        ids
-    }
+    if ids.is_empty() { vec![typed] } else { ids }
 }

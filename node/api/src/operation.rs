@@ -8,7 +8,7 @@ use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::rules::SaleRules;
 use domain::waiting_room::LaneRules;
 use domain::waiting_room::pace::Ceilings;
-use onsale_auth::role::{Right, Role};
+use onsale_auth::role::{Right, Role, Roles};
 
 use crate::problem::Problem;
 
@@ -36,7 +36,7 @@ pub type Answer<T> = Result<T, Refusal>;
 pub struct Operator {
     /// The id of the key, never its secret.
     pub key_id: String,
-    pub role: Role,
+    pub role: Roles,
     /// Of whose events; `None`: of all.
     pub organiser: Option<Arc<str>>,
     /// The partner and the channel of a box office.

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::timestamp;
-use onsale_auth::role::{Right, Role};
+use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
 use proto::log::v1::Byline;
 use schemars::JsonSchema;
@@ -83,7 +83,7 @@ pub struct Search {
     /// Records stand before this place.
     end: (u64, String, u64),
     page_size: usize,
-    role: Role,
+    role: Roles,
     /// The events whose records are wanted and may be read; `None`: all, and the records of no event.
     events: Option<BTreeSet<u64>>,
     /// The caller is bound to an organiser. A deleted event with the id of one of theirs may have been another's.
@@ -94,7 +94,11 @@ pub struct Search {
 
 impl Search {
     /// `own` are the events of the caller's organiser, if the caller is bound to one. An error says what is wrong.
-    pub fn new(query: Query, role: Role, own: Option<BTreeSet<u64>>) -> Result<Search, String> {
+    pub fn new(
+        query: Query,
+        role: impl Into<Roles>,
+        own: Option<BTreeSet<u64>>,
+    ) -> Result<Search, String> {
         let moment = |name: &str, text: &Option<String>| {
             let read = |text: &String| timestamp::read(text.trim()).map(|ms| ms.max(0) as u64);
             let bad = || {
@@ -134,7 +138,7 @@ impl Search {
             query,
             end,
             page_size,
-            role,
+            role: role.into(),
             events,
             is_bound,
             organiser: None,
@@ -248,10 +252,11 @@ impl Search {
                 let is_own_key = self.query.event_id.is_none()
                     && !byline.organiser.is_empty()
                     && own == Some(&byline.organiser);
-                (actor.as_ref()).is_none_or(|actor| actor == username::shown(&byline.actor, own))
-                    && (route.as_ref()).is_none_or(|route| {
-                        onsale_api::aliases::route_contains(&byline.route, route)
-                    })
+                let shown = username::shown(&byline.actor, own);
+                actor.as_deref().is_none_or(|actor| {
+                    actor == shown || username::name_and_subject(shown).contains(&actor)
+                }) && (route.as_ref())
+                    .is_none_or(|route| onsale_api::aliases::route_contains(&byline.route, route))
                     && (is_own_key || self.wants_event(byline.event_id))
                     && may_read(self.role, byline)
             }
@@ -262,7 +267,7 @@ impl Search {
 }
 
 /// Returns whether a role may read the record of a call: it must be able to read what the call changed, or to make it.
-fn may_read(role: Role, byline: &Byline) -> bool {
+fn may_read(role: Roles, byline: &Byline) -> bool {
     use Right::*;
     let needed = Right::ALL.into_iter().find(|it| it.name() == byline.right);
     let reading = needed.map(|needed| match needed {

@@ -60,6 +60,10 @@ impl Authenticator {
         Authenticator { issuers, ..self }
     }
 
+    pub fn issuers(&self) -> &Issuers {
+        &self.issuers
+    }
+
     /// Identifies a caller whose verified certificate names a key.
     pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
         self.in_time(key_id, self.record(key_id)?)
@@ -133,6 +137,13 @@ impl Authenticator {
         {
             access_token::ISSUER => {
                 let stands = access_token::read(&self.keys.signing_keys(), text, now_ms)?;
+                if let Some(person) = self.issuers.session(&stands) {
+                    return self
+                        .keys
+                        .are_known()
+                        .then_some(person)
+                        .ok_or(Refused::Unknown);
+                }
                 let record = self.record(&stands.key_id)?;
                 if !stands.is_for(record.mark()) {
                     return Err(Refused::Invalid);
@@ -185,7 +196,10 @@ impl Authenticator {
     /// The hash of a person's password, and until when it opens anything.
     pub fn password(&self, name: &str) -> Option<Arc<str>> {
         let record = self.keys.find(name)?;
-        let password = record.password.clone()?;
+        let password = record
+            .password
+            .clone()
+            .filter(|hash| crate::password::is_set(hash))?;
         self.in_time(name, record).ok().map(|_| password)
     }
 
@@ -311,7 +325,7 @@ mod tests {
             false => record,
             true => KeyRecord {
                 partner: None,
-                role: Role::Operator,
+                role: Role::Operator.into(),
                 ..record
             },
         }
@@ -359,8 +373,8 @@ mod tests {
             door.identify(Some(&bearer(text)))
                 .map(|identity| identity.role)
         };
-        assert_eq!(role(&partner.text), Ok(Role::Partner));
-        assert_eq!(role(&operator.text), Ok(Role::Operator));
+        assert_eq!(role(&partner.text), Ok(Role::Partner.into()));
+        assert_eq!(role(&operator.text), Ok(Role::Operator.into()));
         assert_eq!(
             door.partner(Some(&bearer(&operator.text))),
             Err(Refused::SellsNothing)
@@ -419,7 +433,10 @@ mod tests {
             .unwrap();
         let bearer = format!("Bearer {token}");
         let identity = door.identify(Some(&bearer)).unwrap();
-        assert_eq!((identity.role, identity.ends_ms), (Role::Operator, ends_ms));
+        assert_eq!(
+            (identity.role, identity.ends_ms),
+            (Role::Operator.into(), ends_ms)
+        );
         assert_eq!(ends_ms, NOW_MS + 600_000);
         table.change(|keys| drop(keys.insert(first.key_id.clone(), record(&second, true))));
         assert_eq!(door.identify(Some(&bearer)), Err(Refused::Invalid));

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use domain::ids::{ChannelId, PartnerId};
 use sha2::{Digest as _, Sha256};
 
-use crate::role::Role;
+use crate::role::{Role, Roles};
 
 /// A stored key with the partner it belongs to.
 #[derive(Clone, Debug)]
 pub struct KeyRecord {
     /// In whose name it sells.
     pub partner: Option<PartnerRecord>,
-    pub role: Role,
+    pub role: Roles,
     /// Of whose events; `None`: of all.
     pub organiser: Option<Arc<str>>,
     /// Unix milliseconds; 0 is no limit.
@@ -29,7 +29,7 @@ impl KeyRecord {
     pub fn of_partner(partner: PartnerRecord, salt: Vec<u8>, hash: Vec<u8>) -> KeyRecord {
         KeyRecord {
             partner: Some(partner),
-            role: Role::Partner,
+            role: Role::Partner.into(),
             organiser: None,
             from_ms: 0,
             until_ms: 0,
@@ -60,7 +60,7 @@ pub struct PartnerRecord {
 pub struct Identity {
     /// The id of the key; of people whom somebody else vouches for, their name there.
     pub key_id: Arc<str>,
-    pub role: Role,
+    pub role: Roles,
     pub organiser: Option<Arc<str>>,
     pub partner: Option<PartnerRecord>,
     /// Unix milliseconds; 0 is never.
@@ -73,7 +73,7 @@ impl Identity {
     pub fn first_operator() -> Identity {
         Identity {
             key_id: "http.operator_key".into(),
-            role: Role::Operator,
+            role: Role::Operator.into(),
             organiser: None,
             partner: None,
             ends_ms: 0,
@@ -84,7 +84,7 @@ impl Identity {
     /// A person whom an issuer vouches for.
     pub(crate) fn vouched(
         name: &str,
-        role: Role,
+        role: Roles,
         organiser: Option<Arc<str>>,
         ends_ms: u64,
     ) -> Identity {
@@ -132,7 +132,7 @@ pub struct Caller {
     pub partner: PartnerId,
     pub channel: ChannelId,
     pub name: Arc<str>,
-    pub role: Role,
+    pub role: Roles,
     /// Of whose events; `None`: of all.
     pub organiser: Option<Arc<str>>,
     pub(crate) key_id: Arc<str>,
@@ -160,11 +160,14 @@ pub enum Refused {
     NotYet,
     #[error("the token was issued for another service: its audience does not match")]
     OtherAudience,
+    #[error(
+        "the token's algorithm is not supported. Use RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384 or EdDSA"
+    )]
+    OtherAlgorithm,
     #[error("the token's issuer is not listed in access.issuers")]
     OtherIssuer,
     #[error(
-        "the token must name exactly one Onsale role, in the claim configured as \
-         `role_claim`"
+        "your account at the provider has no Onsale role. Ask its administrator to add one to the claim configured as `role_claim`"
     )]
     NoRole,
     #[error(

@@ -1,8 +1,11 @@
 //! People whom somebody else vouches for: tokens of an OpenID Connect issuer, with a claim that names their role here.
 //! Its keys are fetched beside the calls, never for one of them; without the issuer they are good for an hour.
 
+mod claims;
 mod config;
+pub mod flow;
 mod provider;
+mod session;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,14 +17,14 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, DecodingKey};
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
+pub use self::claims::Claims;
 pub use self::config::IssuerConfig;
 use crate::identity::{Identity, Refused};
-use crate::role::Role;
 
 const LOG_TARGET: &str = "onsale::access::issuer";
 
@@ -31,8 +34,6 @@ const FETCH_APART: Duration = Duration::from_secs(30);
 /// Without their issuer.
 const KEYS_LIVE: Duration = Duration::from_secs(3_600);
 
-/// Clocks differ.
-const LEEWAY_S: f64 = 30.0;
 const TOKEN_LEN_MAX: usize = 16 << 10;
 /// Keys of one issuer that are looked at.
 const KEYS_MAX: usize = 64;
@@ -92,27 +93,8 @@ struct Header {
     crit: Option<IgnoredAny>,
 }
 
-#[derive(Deserialize)]
-#[serde(untagged)]
-enum Audience {
-    One(String),
-    Many(Vec<String>),
-}
-
-#[derive(Deserialize)]
-struct Claims {
-    iss: String,
-    sub: String,
-    aud: Audience,
-    exp: f64,
-    nbf: Option<f64>,
-    #[serde(flatten)]
-    more: BTreeMap<String, Value>,
-}
-
 impl Issuers {
     pub fn new(configs: &[IssuerConfig]) -> Arc<Issuers> {
-        provider::install();
         let issuers = configs.iter().map(|config| {
             let issuer = Issuer {
                 config: config.clone(),
@@ -124,9 +106,21 @@ impl Issuers {
         Arc::new(Issuers(issuers.collect()))
     }
 
-    /// Reads a token of this issuer. Which algorithms there are is decided by its keys, never by the token.
+    /// Returns the issuers through which people sign in to the console.
+    pub fn clients(&self) -> impl Iterator<Item = &IssuerConfig> {
+        self.0
+            .values()
+            .map(|issuer| &issuer.config)
+            .filter(|config| !config.client_id.is_empty())
+    }
+
+    /// Reads a bearer token of this issuer.
     pub(crate) fn read(&self, issuer: &str, token: &str, now_ms: u64) -> Result<Identity, Refused> {
-        let issuer = self.0.get(issuer).ok_or(Refused::OtherIssuer)?;
+        let issuer = self
+            .0
+            .get(issuer)
+            .filter(|issuer| !issuer.config.keys.is_empty())
+            .ok_or(Refused::OtherIssuer)?;
         issuer.read(token, now_ms)
     }
 
@@ -145,7 +139,11 @@ impl Issuers {
         name: String,
         fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
     ) {
-        let Some(issuer) = self.0.get(&name) else {
+        let Some(issuer) = self
+            .0
+            .get(&name)
+            .filter(|issuer| !issuer.config.keys.is_empty())
+        else {
             return;
         };
         loop {
@@ -171,6 +169,7 @@ impl Issuers {
 }
 
 fn read_keys(text: &str) -> anyhow::Result<Vec<(String, DecodingKey)>> {
+    provider::install();
     let set: KeySet = serde_json::from_str(text)?;
     let keys = set.keys.into_iter().take(KEYS_MAX);
     // Kinds that nobody here knows stand beside those that are meant.
@@ -187,122 +186,65 @@ fn public(key: WebKey) -> Option<(String, DecodingKey)> {
     }
     let public = match (key.kty.as_str(), key.crv.as_str()) {
         ("RSA", _) => DecodingKey::from_rsa_components(n, e),
-        ("EC", "P-256") => DecodingKey::from_ec_components(x, y),
+        ("EC", "P-256" | "P-384") => DecodingKey::from_ec_components(x, y),
         ("OKP", "Ed25519") => DecodingKey::from_ed_components(x),
         _ => return None,
     };
     Some((key.kid, public.ok()?))
 }
 
-/// Returns the values of a claim, which may be one or a list. Dots lead into objects: `realm_access.roles`.
-fn claim<'a>(claims: &'a BTreeMap<String, Value>, name: &str) -> &'a [Value] {
-    let nested = || {
-        let mut steps = name.split('.');
-        let first = claims.get(steps.next()?)?;
-        steps.try_fold(first, |object, step| object.get(step))
-    };
-    match claims.get(name).or_else(nested) {
-        None | Some(Value::Null) => &[],
-        Some(Value::Array(values)) => values,
-        Some(value) => std::slice::from_ref(value),
-    }
-}
-
-/// Finds the one role of ours among those of other services. Partners have keys, never an issuer's token.
-fn role_in(values: &[Value]) -> Result<Role, Refused> {
-    let roles = values
-        .iter()
-        .filter_map(|value| Role::read(value.as_str()?));
-    let mut roles = roles.filter(|role| *role != Role::Partner);
-    let first = roles.next();
-    first
-        .filter(|first| roles.all(|role| role == *first))
-        .ok_or(Refused::NoRole)
-}
-
-/// Refuses a claim that cannot be read: taking it as absent would open every organiser's events.
-fn organiser_in(values: &[Value]) -> Result<Option<&str>, Refused> {
-    match values {
-        [] => Ok(None),
-        [Value::String(name)] => Ok(Some(name.trim()).filter(|name| !name.is_empty())),
-        _ => Err(Refused::NoOrganiser),
-    }
-}
-
 impl Issuer {
     fn read(&self, token: &str, now_ms: u64) -> Result<Identity, Refused> {
-        let Claims {
-            iss,
-            sub,
-            aud,
-            exp,
-            nbf,
-            more,
-        } = self.signed(token).ok_or(Refused::Invalid)?;
-        let now_s = now_ms as f64 / 1000.0;
-        let is_for_us = match &aud {
-            Audience::One(one) => *one == self.config.audience,
-            Audience::Many(many) => many.contains(&self.config.audience),
-        };
-        if iss != self.config.issuer || sub.is_empty() {
-            return Err(Refused::Invalid);
-        } else if !is_for_us {
-            return Err(Refused::OtherAudience);
-        } else if exp + LEEWAY_S <= now_s {
-            return Err(Refused::Ended);
-        } else if nbf.is_some_and(|nbf| nbf > now_s + LEEWAY_S) {
-            return Err(Refused::NotYet);
-        }
-        let role = role_in(claim(&more, &self.config.role_claim))?;
-        let organiser = organiser_in(claim(&more, &self.config.organiser_claim))?;
-        if role.needs_organiser() && organiser.is_none() {
-            return Err(Refused::NoOrganiser);
-        }
-        let name = format!("{sub} at {iss}");
-        Ok(Identity::vouched(
-            &name,
-            role,
-            organiser.map(Into::into),
-            (exp * 1000.0) as u64,
-        ))
-    }
-
-    /// Returns the claims if the signature is valid.
-    ///
-    /// `jsonwebtoken::decode` does not fit: it refuses the algorithm name `Ed25519` and reads the system clock.
-    fn signed(&self, token: &str) -> Option<Claims> {
-        if token.len() > TOKEN_LEN_MAX {
-            return None;
-        }
-        let (signed, signature) = token.rsplit_once('.')?;
-        let (header, body) = signed.split_once('.')?;
-        let Header { alg, kid, crit } =
-            serde_json::from_slice(&URL_SAFE_NO_PAD.decode(header).ok()?).ok()?;
-        if crit.is_some() {
-            return None;
-        }
         let known = self.keys.load();
         let is_fresh = known
             .fetched
             .is_some_and(|fetched| fetched.elapsed() < KEYS_LIVE);
-        // A set of one key needs no names.
-        let mut named = known
-            .keys
-            .iter()
-            .filter(|(id, _)| *id == kid || kid.is_empty());
-        let Some((_, key)) = named.next().filter(|_| is_fresh) else {
-            self.unknown_key.notify_one();
-            return None;
-        };
-        let algorithm = match alg.as_str() {
-            "Ed25519" => Algorithm::EdDSA,
-            name => name.parse().ok()?,
-        };
-        if !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm).ok()? {
-            return None;
-        }
-        serde_json::from_slice(&URL_SAFE_NO_PAD.decode(body).ok()?).ok()
+        let keys = if is_fresh { known.keys.as_slice() } else { &[] };
+        let claims = verify(token, keys, || self.unknown_key.notify_one())?;
+        claims.check(&self.config.issuer, &self.config.audience, now_ms)?;
+        claims.identity(&self.config)
     }
+}
+
+/// Returns the claims if the signature is valid. The token's algorithm must suit the kind of key.
+///
+/// `jsonwebtoken::decode` does not fit: it refuses the algorithm name `Ed25519` and reads the system clock.
+fn verify(
+    token: &str,
+    keys: &[(String, DecodingKey)],
+    on_unknown_key: impl FnOnce(),
+) -> Result<Claims, Refused> {
+    let (signed, signature) = token
+        .rsplit_once('.')
+        .filter(|_| token.len() <= TOKEN_LEN_MAX)
+        .ok_or(Refused::Invalid)?;
+    let (header, body) = signed.split_once('.').ok_or(Refused::Invalid)?;
+    let Header { alg, kid, crit } = decode(header)?;
+    let algorithm = match alg.as_str() {
+        "Ed25519" => Algorithm::EdDSA,
+        name => name
+            .parse()
+            .ok()
+            .filter(|_| !name.starts_with("HS"))
+            .ok_or(Refused::OtherAlgorithm)?,
+    };
+    // A set of one key needs no names.
+    let Some((_, key)) = keys.iter().find(|(id, _)| *id == kid || kid.is_empty()) else {
+        on_unknown_key();
+        return Err(Refused::Invalid);
+    };
+    if crit.is_some()
+        || !jsonwebtoken::crypto::verify(signature, signed.as_bytes(), key, algorithm)
+            .unwrap_or(false)
+    {
+        return Err(Refused::Invalid);
+    }
+    decode(body)
+}
+
+fn decode<T: DeserializeOwned>(part: &str) -> Result<T, Refused> {
+    let json = URL_SAFE_NO_PAD.decode(part).map_err(|_| Refused::Invalid)?;
+    serde_json::from_slice(&json).map_err(|_| Refused::Invalid)
 }
 
 #[cfg(test)]
@@ -315,6 +257,7 @@ mod tests {
     };
 
     use super::*;
+    use crate::role::{Role, Roles};
 
     const NOW_MS: u64 = 1_800_000_000_000;
     const NOW_S: u64 = NOW_MS / 1000;
@@ -367,7 +310,7 @@ mod tests {
             House { issuers, ed, ec }
         }
 
-        fn read(&self, header: &str, claims: &str) -> Result<(Role, Option<Arc<str>>), Refused> {
+        fn read(&self, header: &str, claims: &str) -> Result<(Roles, Option<Arc<str>>), Refused> {
             let body = format!(
                 "{}.{}",
                 URL_SAFE_NO_PAD.encode(header),
@@ -401,13 +344,22 @@ mod tests {
     #[tokio::test]
     async fn people_come_in_with_the_role_that_their_issuer_names() {
         let house = House::new();
-        assert_eq!(house.read(ED, &claims("")), Ok((Role::Auditor, None)));
+        assert_eq!(
+            house.read(ED, &claims("")),
+            Ok((Role::Auditor.into(), None))
+        );
         let es = r#"{"alg": "ES256", "kid": "ec", "typ": "JWT"}"#;
-        assert_eq!(house.read(es, &claims("")), Ok((Role::Auditor, None)));
+        assert_eq!(
+            house.read(es, &claims("")),
+            Ok((Role::Auditor.into(), None))
+        );
         let organiser =
             claims(r#", "onsale_organiser": "City Theatre""#).replace("auditor", "Box Office");
         let known = house.read(ED, &organiser);
-        assert_eq!(known, Ok((Role::BoxOffice, Some("City Theatre".into()))));
+        assert_eq!(
+            known,
+            Ok((Role::BoxOffice.into(), Some("City Theatre".into())))
+        );
     }
 
     #[tokio::test]
@@ -421,16 +373,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn claims_may_be_lists_and_may_be_nested() {
+    async fn claims_may_be_lists() {
         let listed = claims(r#", "onsale_organiser": ["Opera"]"#)
             .replace(r#""auditor""#, r#"["offline_access", "Auditor"]"#);
         let known = House::new().read(ED, &listed);
-        assert_eq!(known, Ok((Role::Auditor, Some("Opera".into()))));
-        let text = r#"{"realm_access": {"roles": ["sre"]}, "https://a.example/role": "sre"}"#;
-        let claims = serde_json::from_str(text).unwrap();
-        for name in ["realm_access.roles", "https://a.example/role"] {
-            assert_eq!(role_in(claim(&claims, name)), Ok(Role::Sre), "{name}");
-        }
+        assert_eq!(known, Ok((Role::Auditor.into(), Some("Opera".into()))));
     }
 
     #[tokio::test]
@@ -456,10 +403,6 @@ mod tests {
             (good.replace("auditor", "admin"), Refused::NoRole),
             (good.replace("auditor", "partner"), Refused::NoRole),
             (good.replace("auditor", "organiser"), Refused::NoOrganiser),
-            (
-                good.replace(r#""auditor""#, r#"["auditor", "sre"]"#),
-                Refused::NoRole,
-            ),
             (claims(r#", "onsale_organiser": 17"#), Refused::NoOrganiser),
             (
                 claims(r#", "onsale_organiser": ["A", "B"]"#),
@@ -475,6 +418,10 @@ mod tests {
         for header in [
             r#"{"alg": "none", "kid": "ed"}"#,
             r#"{"alg": "HS256", "kid": "ed"}"#,
+        ] {
+            assert_eq!(house.read(header, &good), Err(Refused::OtherAlgorithm));
+        }
+        for header in [
             r#"{"alg": "RS256", "kid": "ed"}"#,
             r#"{"alg": "EdDSA", "kid": "other"}"#,
             r#"{"alg": "EdDSA", "kid": "ed", "crit": ["b64"]}"#,

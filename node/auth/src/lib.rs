@@ -18,6 +18,7 @@ pub mod key;
 mod limit;
 pub mod pass;
 pub mod password;
+pub mod password_link;
 pub mod risk;
 pub mod role;
 pub mod secret;

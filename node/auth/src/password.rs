@@ -24,6 +24,15 @@ const PER_NAME_MIN: u32 = 10;
 /// Takes as long as any other, for names that there are not: nobody learns by the clock who is known.
 const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
+/// Returns what is stored for a user who has no password. Like a hash, it is unique, so sessions can depend on it.
+pub fn unset(random: [u8; 16]) -> String {
+    format!("!{}", hex::encode(random))
+}
+
+pub fn is_set(hash: &str) -> bool {
+    hash.starts_with('$')
+}
+
 fn argon2() -> Argon2<'static> {
     let params = Params::new(19 * 1024, 2, 1, None).unwrap_or_default();
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)

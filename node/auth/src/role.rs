@@ -1,9 +1,13 @@
 //! What callers may do: rights by area and action, and the roles that have them. There is no editor for roles: what one
 //! may do is read here, and `rights.txt` beside this file shows each change of it to whoever reviews it.
 
+mod set;
+
 use std::fmt;
 
 use proto::log::v1 as pb;
+
+pub use self::set::Roles;
 
 /// What a route or an rpc needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

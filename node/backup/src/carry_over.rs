@@ -139,7 +139,19 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
         .stays
         .values_mut()
         .for_each(|stay| stay.traces.clear());
+    let has_members = cut.map.log_level() >= 3;
     for (id, key) in &cut.later_map.keys {
+        // A user has a password instead of a secret's hash, and keeps the latest password and roles.
+        if let Some(user) = cut.map.keys.get_mut(id)
+            && has_members
+            && key.hash.is_empty()
+            && *user != *key
+        {
+            *user = key.clone();
+            mended.manual_steps.push(format!(
+                "check the roles of {id}, and reset that user's password"
+            ));
+        }
         if cut.map.keys.get(id) != Some(key) {
             let owner = cut.later_map.partners.get(&key.partner);
             let staff = if key.operator { "an operator" } else { "staff" };
@@ -393,6 +405,8 @@ fn mend_access(cut: &mut Cut) -> anyhow::Result<usize> {
         .retain(|id, key| later.keys.get(id) == Some(key) && !cut.seen.revoked.contains(id));
     map.trusts
         .retain(|of, trust| later.trusts.get(of) == Some(trust));
+    map.identity_providers
+        .retain(|of, provider| later.identity_providers.get(of) == Some(provider));
     // Each can be taken once, and may have been.
     map.invitations.clear();
     for (id, partner) in &later.partners {

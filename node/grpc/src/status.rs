@@ -246,6 +246,7 @@ pub fn unauthenticated(refused: Refused) -> Status {
         Refused::NotYet => "API_KEY_NOT_YET",
         Refused::Invalid
         | Refused::OtherAudience
+        | Refused::OtherAlgorithm
         | Refused::OtherIssuer
         | Refused::NoRole
         | Refused::NoOrganiser

@@ -118,7 +118,7 @@ impl Call {
         let shown = header(&self.request, AUTHORIZATION.as_str());
         let joins = || Operator {
             key_id: JOINING.into(),
-            role: Role::Operator,
+            role: Role::Operator.into(),
             organiser: None,
             sells_as: None,
         };
@@ -202,7 +202,9 @@ impl Call {
             return Ok(());
         }
         let why = match operator.role {
-            Role::Partner => "a partner's key works only with the gRPC API: use a staff key".into(),
+            role if role == Role::Partner => {
+                "a partner's key works only with the gRPC API: use a staff key".into()
+            }
             role => format!(
                 "this request requires the permission {}, which the role {role} does not \
                  have",

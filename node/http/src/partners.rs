@@ -61,7 +61,8 @@ pub async fn keys(call: Call) -> Response {
 pub async fn add_key(call: Call) -> Response {
     let key = call.json::<AddKey>()?.into_key()?;
     let operator = call.operator()?;
-    let added = call.run(move |admin| async move { admin.make_key(&operator, key).await });
+    let id = call.key;
+    let added = call.run(move |admin| async move { admin.make_key(&operator, id, key).await });
     Ok(match added.await? {
         Reached::Here(key) => HttpResponse::Created().json(key),
         Reached::There(response) => response,
@@ -69,9 +70,14 @@ pub async fn add_key(call: Call) -> Response {
 }
 
 pub async fn revoke_key(call: Call) -> Response {
-    let key_id = call.text("key_id").to_owned();
+    let key_id = key_id(&call);
     let operator = call.operator()?;
     let RevokeKeyQuery { with_created } = call.query()?;
     call.done(move |admin| async move { admin.remove_key(&operator, key_id, with_created).await })
         .await
+}
+
+/// Returns the key ID in the path. The router leaves an escaped plus sign as it is, and email addresses may have one.
+pub fn key_id(call: &Call) -> String {
+    call.text("key_id").replace("%2B", "+").replace("%2b", "+")
 }

@@ -10,8 +10,9 @@ use actix_web::{HttpRequest, HttpResponse};
 use onsale_admin::Admin;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
-use onsale_auth::role::Right;
+use onsale_auth::role::{Right, Role};
 use schemars::JsonSchema;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::call::{Call, Small};
@@ -50,35 +51,64 @@ struct SignIn {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct Session {
+pub struct Session {
     /// The key ID or username.
     key_id: String,
+    /// The person's name, or the key's label or ID.
+    name: String,
+    has_password: bool,
+    /// The first of `roles`, which has the most permissions.
     role: &'static str,
+    roles: Vec<&'static str>,
     /// The organiser that the caller is limited to. Null means all events.
     organiser: Option<String>,
     rights: Vec<&'static str>,
 }
 
-impl From<Operator> for Session {
-    fn from(caller: Operator) -> Session {
+impl Session {
+    fn new(admin: &Admin, caller: &Operator) -> Session {
+        let (name, has_password) = admin.account(caller);
+        let rights = Right::ALL
+            .into_iter()
+            .filter(|right| caller.role.may(*right));
         Session {
             key_id: onsale_auth::username::shown(&caller.key_id, caller.organiser.as_deref())
                 .into(),
+            name,
+            has_password,
             role: caller.role.name(),
+            roles: caller.role.iter().map(Role::name).collect(),
             organiser: caller.organiser.as_deref().map(str::to_owned),
-            rights: caller
-                .role
-                .rights()
-                .iter()
-                .map(|right| right.name())
-                .collect(),
+            rights: rights.map(Right::name).collect(),
         }
     }
 }
 
-fn set_cookie(admin: &Admin, name: &str, token: &str, life_s: u64) -> String {
-    let secure = if admin.speaks_tls() { "; Secure" } else { "" };
-    format!("{name}={token}; Path=/v1; Max-Age={life_s}; HttpOnly; SameSite=Strict{secure}")
+/// Without `Path`, the cookie applies to `/v1` under any prefix of a proxy, if a route directly below `/v1` sets it.
+fn set_cookie(
+    request: &HttpRequest,
+    admin: &Admin,
+    name: &str,
+    token: &str,
+    life_s: u64,
+) -> String {
+    let secure = if crate::proxy::is_https(request, admin) {
+        "; Secure"
+    } else {
+        ""
+    };
+    format!("{name}={token}; Max-Age={life_s}; HttpOnly; SameSite=Strict{secure}")
+}
+
+/// Reads a request of the sign-in page. An error names the expected `fields`, and never quotes the body.
+pub fn secret_body<T: DeserializeOwned>(
+    request: &HttpRequest,
+    body: &[u8],
+    fields: &str,
+) -> Result<T, Problem> {
+    must_be_meant(request)?;
+    serde_json::from_slice(body)
+        .map_err(|_| Problem::bad_request(format!("body: must contain {fields}")))
 }
 
 async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
@@ -99,14 +129,19 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
         }
     });
     let (token, _) = work.await.map_err(broke_off)??;
-    let caller = app.admin.authorize(&token)?;
+    signed_in(&request, &app.admin, &token)
+}
+
+/// Answers with a token's session, and sets its cookie.
+pub fn signed_in(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
+    let caller = admin.authorize(token)?;
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(
             Reason::Forbidden,
             "a partner's key works only with the gRPC API: sign in with a staff key",
         ));
     }
-    let name = app.admin.cookie_names().into_iter().next();
+    let name = admin.cookie_names().into_iter().next();
     let name = name.ok_or_else(|| {
         Problem::new(
             Reason::NotReady,
@@ -119,21 +154,21 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
             "key: a token of more than 4,000 bytes does not fit in a cookie",
         ));
     }
-    let cookie = set_cookie(&app.admin, &name, &token, OF_PEOPLE.as_secs());
+    let cookie = set_cookie(request, admin, &name, token, OF_PEOPLE.as_secs());
     Ok(unkept()
         .insert_header((SET_COOKIE, cookie))
-        .json(Session::from(caller)))
+        .json(Session::new(admin, &caller)))
 }
 
 async fn show(call: Call) -> Response {
-    Ok(unkept().json(Session::from(call.operator()?)))
+    Ok(unkept().json(Session::new(&call.app.admin, &call.operator()?)))
 }
 
 async fn end(request: HttpRequest, app: Data<AppState>) -> Response {
     must_be_meant(&request)?;
     let mut response = HttpResponse::NoContent();
     for name in app.admin.cookie_names() {
-        response.append_header((SET_COOKIE, set_cookie(&app.admin, &name, "", 0)));
+        response.append_header((SET_COOKIE, set_cookie(&request, &app.admin, &name, "", 0)));
     }
     Ok(response.finish())
 }

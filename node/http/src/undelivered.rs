@@ -6,7 +6,6 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::{self, SelectMessages, Through};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
-use onsale_auth::role::Role;
 use serde_json::Value;
 
 use crate::call::Call;
@@ -34,7 +33,7 @@ pub fn rows(rows: &mut RouteTable) {
 async fn report(call: Call) -> Response {
     let (event_id, role) = (call.number("event_id")?, call.operator()?.role);
     // A box office may be confined to its partner's orders.
-    let hides_orders = !role.may(ReadOrders) || role == Role::BoxOffice;
+    let hides_orders = !role.may(ReadOrders) || role.is_clerk();
     call.answer(move |admin| async move {
         let mut report = admin.post_report(event_id).await?;
         if hides_orders && let Some(messages) = report["undelivered"].as_array_mut() {

@@ -22,6 +22,8 @@ pub enum Destination {
     GoogleWallet,
     /// The JWKS endpoint of an OpenID Connect issuer.
     IssuerKeys,
+    /// The other endpoints of an OpenID Connect provider that an operator chose.
+    IdentityProvider,
     /// A node's HTTP API, called by `ctl`, by the tools or to accept an invitation.
     ClusterApi,
     Prometheus,
@@ -56,6 +58,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         Destination::Captcha             => (None,  0,         None,        false,       false),
         Destination::GoogleWallet        => (None,  0,         None,        false,       true),
         Destination::IssuerKeys          => (proxy, 10,        None,        true,        false),
+        Destination::IdentityProvider    => (proxy, 0,         None,        false,       true),
         Destination::ClusterApi          => (proxy, 10,        None,        false,       false),
         Destination::Prometheus          => (proxy, 10,        None,        true,        false),
         Destination::SandboxApi          => (proxy, 10,        None,        true,        false),

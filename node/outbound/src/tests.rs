@@ -51,6 +51,7 @@ fn destinations_follow_their_rules() {
         (GoogleWallet, "origin", 302, Ok(404), "onsale/"),
         (Captcha, "origin", 302, Ok(404), "ureq/"),
         (IssuerKeys, "proxy", 200, Err(404), "ureq/"),
+        (IdentityProvider, "proxy", 302, Ok(404), "onsale/"),
         (ClusterApi, "proxy", 200, Ok(404), "ureq/"),
         (Prometheus, "proxy", 200, Err(404), "ureq/"),
         (SandboxApi, "proxy", 200, Err(404), "ureq/"),

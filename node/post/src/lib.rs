@@ -13,8 +13,10 @@ mod config;
 mod envelope;
 mod folder;
 mod guard;
+mod guarded;
 mod http;
 mod letter;
+mod mail_server;
 mod notice;
 mod route;
 mod sms;
@@ -24,10 +26,12 @@ mod trust;
 mod webhook;
 
 pub use config::{Carries, Config, Destination, DestinationConfig};
+pub use guarded::guarded_agent;
 pub use letter::{Adapter, Letter, Receipt, Undelivered};
+pub use mail_server::MailServer;
 pub use notice::{
     About, Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
     Languages, Notice, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
 pub use sms::{Occasion, SmsService, Template, Variable};
-pub use smtp::OAuthConfig;
+pub use smtp::{OAuthConfig, Security};

@@ -240,6 +240,8 @@ pub struct HttpConfig {
     pub operator_key: String,
     /// Whether `/metrics` requires a key with `nodes:read`.
     pub metrics_need_key: bool,
+    /// The URL at which staff open the console.
+    pub public_url: String,
     /// Largest body (seating plans), MiB.
     pub body_mib: usize,
     pub workers: usize,
@@ -250,6 +252,7 @@ impl Default for HttpConfig {
         HttpConfig {
             operator_key: String::new(),
             metrics_need_key: false,
+            public_url: String::new(),
             body_mib: 64,
             workers: 1,
         }

@@ -226,6 +226,10 @@ impl Running {
             settings: onsale_admin::Settings {
                 operator_key: config.http.operator_key.clone(),
                 metrics_need_key: config.http.metrics_need_key,
+                console_url: onsale_api::team::console_url(&config.http.public_url)
+                    .unwrap_or_default()
+                    .into(),
+                allow_private: config.post.inside.clone(),
                 cluster_secret: config.cluster.secret.clone(),
                 has_tls: config.tls.is_on(),
                 retention_every_s: config.privacy.retention_every_s,

@@ -23,6 +23,9 @@ pub struct KeyView {
     pub operator: bool,
     #[serde(default)]
     pub role: String,
+    /// A team member's roles besides `role`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more_roles: Vec<String>,
     /// The organiser that the key is limited to. Empty means all events.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub organiser: String,

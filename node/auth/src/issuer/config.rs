@@ -1,6 +1,10 @@
 //! One entry of `[[access.issuers]]` in a node's configuration.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
+
+use crate::role::Role;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -14,6 +18,17 @@ pub struct IssuerConfig {
     /// The claims that say what somebody may do, and of whose events.
     pub role_claim: String,
     pub organiser_claim: String,
+    /// Maps the provider's names to roles. If it has entries, no other name gives a role.
+    pub roles: BTreeMap<String, String>,
+    /// The organiser of everybody from this issuer, instead of a claim.
+    pub organiser: String,
+    /// Turns on sign-in to the console.
+    pub client_id: String,
+    pub client_secret: String,
+    /// The scopes to request besides `openid`.
+    pub scopes: Vec<String>,
+    /// The name on the sign-in button.
+    pub name: String,
 }
 
 impl Default for IssuerConfig {
@@ -24,6 +39,30 @@ impl Default for IssuerConfig {
             keys: String::new(),
             role_claim: "onsale_role".into(),
             organiser_claim: "onsale_organiser".into(),
+            roles: BTreeMap::new(),
+            organiser: String::new(),
+            client_id: String::new(),
+            client_secret: String::new(),
+            scopes: vec!["email".into(), "profile".into()],
+            name: String::new(),
         }
+    }
+}
+
+impl IssuerConfig {
+    /// Returns the role for a value of the role claim. Partners have keys, never an issuer's token.
+    pub fn role(&self, value: &str) -> Option<Role> {
+        let name = if self.roles.is_empty() {
+            value
+        } else {
+            self.roles.get(value)?.as_str()
+        };
+        Role::read(name).filter(|role| *role != Role::Partner)
+    }
+
+    /// Returns the name on the sign-in button, which defaults to the issuer's host.
+    pub fn label(&self) -> &str {
+        let host = self.issuer.split('/').nth(2);
+        host.filter(|_| self.name.is_empty()).unwrap_or(&self.name)
     }
 }

@@ -1,14 +1,10 @@
 //! Connects `jsonwebtoken` to ring, because its built-in providers would add a second cryptography library.
-//! Each kind of key verifies exactly one algorithm.
 
 use jsonwebtoken::crypto::{CryptoProvider, JwtVerifier, KeyUtils};
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::signature::{Error, Verifier};
 use jsonwebtoken::{Algorithm, DecodingKey, DecodingKeyKind};
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
-    UnparsedPublicKey,
-};
+use ring::signature::{self as schemes, RsaPublicKeyComponents, UnparsedPublicKey};
 
 static RING: CryptoProvider = CryptoProvider {
     signer_factory: |_, _| Err(ErrorKind::InvalidAlgorithm.into()),
@@ -36,15 +32,28 @@ impl JwtVerifier for RingVerifier {
 impl Verifier<Vec<u8>> for RingVerifier {
     fn verify(&self, message: &[u8], signature: &Vec<u8>) -> Result<(), Error> {
         let verified = match (self.0, self.1.kind()) {
-            (Algorithm::RS256, DecodingKeyKind::RsaModulusExponent { n, e }) => {
-                let key = RsaPublicKeyComponents { n, e };
-                key.verify(&RSA_PKCS1_2048_8192_SHA256, message, signature)
+            (algorithm, DecodingKeyKind::RsaModulusExponent { n, e }) => {
+                let scheme = match algorithm {
+                    Algorithm::RS256 => &schemes::RSA_PKCS1_2048_8192_SHA256,
+                    Algorithm::RS384 => &schemes::RSA_PKCS1_2048_8192_SHA384,
+                    Algorithm::RS512 => &schemes::RSA_PKCS1_2048_8192_SHA512,
+                    Algorithm::PS256 => &schemes::RSA_PSS_2048_8192_SHA256,
+                    Algorithm::PS384 => &schemes::RSA_PSS_2048_8192_SHA384,
+                    Algorithm::PS512 => &schemes::RSA_PSS_2048_8192_SHA512,
+                    _ => return Err(Error::new()),
+                };
+                RsaPublicKeyComponents { n, e }.verify(scheme, message, signature)
             }
             (Algorithm::ES256, DecodingKeyKind::SecretOrDer(point)) => {
-                UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, point).verify(message, signature)
+                UnparsedPublicKey::new(&schemes::ECDSA_P256_SHA256_FIXED, point)
+                    .verify(message, signature)
+            }
+            (Algorithm::ES384, DecodingKeyKind::SecretOrDer(point)) => {
+                UnparsedPublicKey::new(&schemes::ECDSA_P384_SHA384_FIXED, point)
+                    .verify(message, signature)
             }
             (Algorithm::EdDSA, DecodingKeyKind::SecretOrDer(point)) => {
-                UnparsedPublicKey::new(&ED25519, point).verify(message, signature)
+                UnparsedPublicKey::new(&schemes::ED25519, point).verify(message, signature)
             }
             _ => return Err(Error::new()),
         };
@@ -67,7 +76,7 @@ mod tests {
         8kB0hVJErsIlTfPAG5vcL9E7E2qXUba5UgBmdfoc8T5NI3AOsHS0YA97kxbjAz2PJ1u322j0mfOL7Q";
 
     #[test]
-    fn rsa_key_verifies_only_rs256() {
+    fn rsa_signature_is_valid_only_for_its_algorithm() {
         install();
         let key = DecodingKey::from_rsa_components(MODULUS, "AQAB").unwrap();
         let is_valid = |message: &[u8], algorithm| {

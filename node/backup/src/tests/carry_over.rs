@@ -388,3 +388,36 @@ async fn unfenced_copy_names_what_the_running_cluster_still_needs() {
         assert!(said.contains(step), "{said}");
     }
 }
+
+#[tokio::test]
+async fn user_who_changed_the_password_later_is_kept() {
+    let user = |password: &str| log::PutKey {
+        key_id: "anna".into(),
+        access: Some(log::Access {
+            role: log::Role::Sre.into(),
+            password_hash: password.into(),
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    let replace = log::ReplaceKey {
+        before: Some(user("old").into()),
+        after: Some(user("new").into()),
+    };
+    let changes = vec![
+        (
+            BEGUN_MS,
+            Change::RaiseLevel(cluster::level::write(3).unwrap()),
+        ),
+        (BEGUN_MS, Change::PutKey(user("old"))),
+        (LATER_MS, Change::ReplaceKey(replace)),
+    ];
+    let place = Place::selling(changes, Vec::new());
+    let directory = place.folder.path().join("scratch");
+    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &directory).await;
+    let said = restored.unwrap().to_string();
+    assert!(
+        said.contains(" 0 keys revoked") && said.contains("check the roles of anna"),
+        "{said}"
+    );
+}

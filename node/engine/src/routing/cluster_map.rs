@@ -12,7 +12,7 @@ use cluster::map::{Map, SaleEntry, SaleState, TrustPurpose};
 use cluster::types::NodeId;
 use domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_auth::pass::{PassKey, PassKeys, Purpose, Trust};
-use onsale_auth::role::Role;
+use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use tokio::sync::watch;
 
@@ -255,8 +255,8 @@ impl Keys for ClusterRouter {
         };
         let Some(access) = &key.access else {
             return Some(whole(match key.operator {
-                true => Role::Operator,
-                false => Role::Partner,
+                true => Role::Operator.into(),
+                false => Role::Partner.into(),
             }));
         };
         let named = |text: &str| (!text.is_empty()).then(|| text.into());
@@ -265,7 +265,7 @@ impl Keys for ClusterRouter {
             from_ms: access.from_ms,
             until_ms: access.until_ms,
             password: named(&access.password_hash),
-            ..whole(Role::of(access.role())?)
+            ..whole(Roles::of(access)?)
         })
     }
 

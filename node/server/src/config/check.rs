@@ -86,6 +86,8 @@ impl Config {
             let checked = captcha.check();
             checked.map_err(|(key, why)| fault(&format!("access.captchas.{key}"), why))?;
         }
+        onsale_api::team::console_url(&self.http.public_url)
+            .map_err(|why| fault("http.public_url", why))?;
         let key = |name: &str| format!("access.issuers.{name}");
         let mut known: Vec<&str> = Vec::new();
         for issuer in &self.access.issuers {
@@ -100,6 +102,26 @@ impl Config {
                     &key("audience"),
                     "must be set, or tokens issued for any other service would be accepted",
                 ));
+            }
+            if let Some((_, role)) = issuer
+                .roles
+                .iter()
+                .find(|(name, _)| issuer.role(name).is_none())
+            {
+                let why = format!(
+                    "must map to organiser, box-office, scanner, operator, auditor or sre, not {role:?}"
+                );
+                return Err(fault(&key("roles"), why));
+            }
+            if !issuer.client_id.is_empty() {
+                if !onsale_auth::issuer::flow::is_secure(name) {
+                    return Err(fault(
+                        &key("issuer"),
+                        format!("must begin with https://, but is {name:?}"),
+                    ));
+                } else if issuer.keys.is_empty() {
+                    continue;
+                }
             }
             let is_near = |address: &str| {
                 let host = address.strip_prefix("http://")?.split('/').next()?;

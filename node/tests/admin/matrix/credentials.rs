@@ -47,14 +47,18 @@ fn login() -> SigningKey {
     SigningKey::from_bytes(&[9; 32])
 }
 
-/// Answers every request with the keys of an issuer.
+/// Answers every request with an issuer's keys and discovery document in one.
 pub fn issuer() -> String {
     let key = login();
     let listener = TcpListener::bind("127.0.0.1:0").expect("binds");
     let address = listener.local_addr().expect("has one");
     let x = URL_SAFE_NO_PAD.encode(key.verifying_key().to_bytes());
-    let keys =
-        json!({ "keys": [{ "kty": "OKP", "crv": "Ed25519", "kid": "one", "x": x }] }).to_string();
+    let url = format!("http://{address}/keys");
+    let keys = json!({
+        "keys": [{ "kty": "OKP", "crv": "Ed25519", "kid": "one", "x": x }],
+        "issuer": url, "authorization_endpoint": url, "token_endpoint": url, "jwks_uri": url,
+    })
+    .to_string();
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.expect("connects");
@@ -67,7 +71,7 @@ pub fn issuer() -> String {
             let _written = stream.write_all((head + &keys).as_bytes());
         }
     });
-    format!("http://{address}/keys")
+    url
 }
 
 fn token(key: &SigningKey, audience: &str, ends_s: u64) -> String {

@@ -80,7 +80,8 @@ impl Row for Route {
             ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
             (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
-            (_, "/v1/keys/{key_id}") => Some("404 UNKNOWN_KEY"),
+            (_, path) if path.contains("{key_id}") => Some("404 UNKNOWN_KEY"),
+            ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
             (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
@@ -154,6 +155,10 @@ fn email(house: &House, event: u64) -> String {
     house.done("GET", &format!("{path}/emails"), "")["emails"][0]["sequence"].to_string()
 }
 
+fn invitation() -> Value {
+    json!({ "email": format!("usher{}@opera.example", fresh()), "roles": ["scanner"], "organiser": OURS })
+}
+
 /// Describes a node that never starts.
 fn absent_node(id: u64) -> Value {
     let [peer, partner, http] =
@@ -212,6 +217,11 @@ impl Route {
             }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
             "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
+            "{key_id}" if self.path.starts_with("/v1/team") => {
+                let invitation = invitation();
+                house.done("POST", "/v1/team", &invitation.to_string());
+                invitation["email"].as_str().expect("is text").into()
+            }
             "{key_id}" => house.done("POST", "/v1/keys", SCANNER)["key_id"]
                 .as_str()
                 .expect("is text")
@@ -238,6 +248,7 @@ impl Route {
             ("POST", "/v1/prices/explain" | "/prices/explain") => "?ticket=Front",
             ("POST", "/codes/import") => "?rule=guests",
             ("GET", "/changes") => "?from=0",
+            (_, "/v1/identity-provider") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads") => "?organiser=Opera",
             _ => "",
         };
@@ -311,6 +322,12 @@ impl Route {
                 return PRICES.into();
             }
             (_, "/v1/keys") => return SCANNER.into(),
+            (_, "/v1/team") => invitation(),
+            (_, "/v1/team/{key_id}") => json!({ "roles": ["box-office"] }),
+            (_, "/v1/team/{key_id}/link") => json!({}),
+            (_, "/v1/identity-provider") => {
+                json!({ "name": "Work", "issuer": super::credentials::issuer(), "client_id": "console" })
+            }
             (_, "/counter/holds") => return CART.into(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
             (_, "/privacy") => json!({ "contact": { "keep_days": 30 } }),

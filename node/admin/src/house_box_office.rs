@@ -1,0 +1,43 @@
+//! The partner for which a clerk sells who has no other. It has no keys, so it sells only at the counter.
+
+use cluster::map::Partner;
+use domain::ids::{ChannelId, PartnerId};
+use onsale_api::operation::{Answer, Operator};
+use proto::log::v1::map_change::Change;
+
+use crate::Admin;
+use crate::commands::NO_CHANNEL;
+use crate::refusals::map_failed;
+
+const LEVEL: cluster::level::Level = 3;
+/// The channel is that of an organiser at the counter, so both see the same prices and seats.
+pub(crate) const SELLER: (PartnerId, ChannelId) = (PartnerId(60_001), NO_CHANNEL);
+
+pub(crate) fn partner() -> Partner {
+    Partner {
+        id: SELLER.0.0,
+        name: "Box office".into(),
+        channel: SELLER.1.0,
+    }
+}
+
+impl Admin {
+    /// Returns `None` during an upgrade, or if another partner has the ID.
+    pub(crate) fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
+        let (map, own) = (self.parts.cluster.map(), partner());
+        (map.log_level() >= LEVEL && map.partners.get(&own.id).is_none_or(|known| *known == own))
+            .then_some(SELLER)
+    }
+
+    /// Adds the partner before its first sale, so that reports can name it.
+    pub(crate) async fn add_house_box_office(&self, by: &Operator) -> Answer<()> {
+        let cluster = &self.parts.cluster;
+        if by.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
+            cluster
+                .change_map(Change::PutPartner(partner().put()))
+                .await
+                .map_err(map_failed)?;
+        }
+        Ok(())
+    }
+}

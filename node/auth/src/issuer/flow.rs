@@ -1,0 +1,358 @@
+//! OpenID Connect's authorization code flow, with PKCE. All calls block.
+//!
+//! The browser keeps one random secret, from which the state, the nonce and the code verifier are derived. Nodes store
+//! nothing, so any of them can finish a sign-in.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use serde::Deserialize;
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+use ureq::http::{Response, Uri};
+use ureq::{Agent, Body};
+
+use super::{Claims, IssuerConfig, read_keys, verify};
+use crate::trust::Trust;
+
+/// The time limit of one call to a provider.
+pub const CALL_LIMIT: Duration = Duration::from_secs(7);
+pub const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
+const RESPONSE_BYTES_MAX: u64 = 1 << 20;
+
+/// Returns an HTTP client for a URL, or why that URL must not be called.
+pub type Connect = Box<dyn Fn(&str) -> Result<Agent, String> + Send>;
+
+/// Onsale as the client of one provider.
+pub struct Client {
+    pub config: IssuerConfig,
+    pub connect: Connect,
+}
+
+/// One attempt to sign in.
+pub struct Attempt {
+    pub secret: String,
+    pub redirect_uri: String,
+}
+
+#[derive(Deserialize)]
+pub struct Discovery {
+    pub issuer: String,
+    authorization_endpoint: String,
+    token_endpoint: String,
+    jwks_uri: String,
+    userinfo_endpoint: Option<String>,
+    token_endpoint_auth_methods_supported: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+struct Tokens {
+    id_token: String,
+    access_token: Option<String>,
+}
+
+/// Returns whether a URL uses HTTPS or stays on this machine.
+pub fn is_secure(url: &str) -> bool {
+    let url: Uri = url.parse().unwrap_or_default();
+    let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+    let is_local = host == "localhost"
+        || host
+            .parse()
+            .is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
+    url.scheme_str() == Some("https") || (url.scheme_str() == Some("http") && is_local)
+}
+
+/// Connects to a provider in the node's configuration, which may be on a private network.
+pub fn connect_configured(url: &str) -> Result<Agent, String> {
+    if !is_secure(url) {
+        return Err("the URL must begin with https://".into());
+    }
+    let tls = Trust::default()
+        .config()
+        .map_err(|error| error.to_string())?;
+    let options = outbound::Options {
+        tls: Some(tls),
+        timeout: Some(CALL_LIMIT),
+        ..Default::default()
+    };
+    Ok(outbound::agent(
+        outbound::Destination::IdentityProvider,
+        options,
+    ))
+}
+
+impl Client {
+    pub fn discover(&self) -> anyhow::Result<Discovery> {
+        let issuer = self.config.issuer.trim_end_matches('/');
+        let url = format!("{issuer}{DISCOVERY_PATH}");
+        let text = self.call(&url, |agent| agent.get(&url).call())?;
+        let found: Discovery = serde_json::from_str(&text).map_err(|_| {
+            anyhow!("{url} is not an OpenID Connect discovery document. Check the issuer URL")
+        })?;
+        ensure!(
+            found.issuer.trim_end_matches('/') == issuer,
+            "the provider calls itself {:.200}. Use that as the issuer URL",
+            found.issuer
+        );
+        ensure!(
+            is_secure(&found.authorization_endpoint),
+            "the provider's sign-in page must use https://"
+        );
+        Ok(found)
+    }
+
+    /// Returns the address of the provider's sign-in page.
+    pub fn start(&self, attempt: &Attempt) -> anyhow::Result<String> {
+        let page = self.discover()?.authorization_endpoint;
+        let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(self.derive("verifier", attempt)));
+        let query = serde_urlencoded::to_string([
+            ("response_type", "code"),
+            ("client_id", self.config.client_id.as_str()),
+            ("redirect_uri", attempt.redirect_uri.as_str()),
+            (
+                "scope",
+                format!("openid {}", self.config.scopes.join(" ")).trim_end(),
+            ),
+            ("state", self.derive("state", attempt).as_str()),
+            ("nonce", self.derive("nonce", attempt).as_str()),
+            ("code_challenge", challenge.as_str()),
+            ("code_challenge_method", "S256"),
+        ])?;
+        Ok(format!(
+            "{page}{}{query}",
+            if page.contains('?') { '&' } else { '?' }
+        ))
+    }
+
+    /// Returns who has signed in. `response` is the query string with which the provider sent the browser back.
+    pub fn finish(&self, attempt: &Attempt, response: &str, now_ms: u64) -> anyhow::Result<Claims> {
+        let code = self.code(attempt, response)?;
+        let provider = self.discover()?;
+        let tokens = self.redeem(&provider, attempt, &code)?;
+        let keys = read_keys(&self.call(&provider.jwks_uri, |agent| {
+            agent.get(&provider.jwks_uri).call()
+        })?)?;
+        let claims = verify(&tokens.id_token, &keys, || ())
+            .context("cannot verify the signature of the provider's ID token")?;
+        let mut claims = self.accept(claims, &provider.issuer, attempt, now_ms)?;
+        // A provider may leave everything but the subject out of the ID token.
+        if let (Some(url), Some(token)) = (&provider.userinfo_endpoint, &tokens.access_token) {
+            let text = self.call(url, |agent| {
+                agent
+                    .get(url)
+                    .header("authorization", format!("Bearer {token}"))
+                    .call()
+            })?;
+            let mut more: BTreeMap<String, Value> = serde_json::from_str(&text).map_err(|_| {
+                anyhow!("{url} did not return plain JSON. Turn off signed UserInfo responses")
+            })?;
+            ensure!(
+                more.get("sub").and_then(Value::as_str) == Some(claims.sub.as_str()),
+                "{url} describes another person than the ID token"
+            );
+            more.append(&mut claims.more);
+            claims.more = more;
+        }
+        Ok(claims)
+    }
+
+    fn code(&self, attempt: &Attempt, response: &str) -> anyhow::Result<String> {
+        let mut fields: BTreeMap<String, String> = serde_urlencoded::from_str(response)?;
+        let is_ours = |issuer: &String| {
+            issuer.trim_end_matches('/') == self.config.issuer.trim_end_matches('/')
+        };
+        ensure!(
+            fields.get("state") == Some(&self.derive("state", attempt))
+                && fields.get("iss").is_none_or(is_ours),
+            "the provider's response belongs to another attempt. Try again"
+        );
+        if let Some(error) = fields.get("error_description").or(fields.get("error")) {
+            bail!("the provider refused the sign-in: {error:.200}");
+        }
+        fields
+            .remove("code")
+            .context("the provider sent no authorization code. Allow that flow for the client")
+    }
+
+    fn accept(
+        &self,
+        claims: Claims,
+        issuer: &str,
+        attempt: &Attempt,
+        now_ms: u64,
+    ) -> anyhow::Result<Claims> {
+        let client_id = self.config.client_id.as_str();
+        claims
+            .check(issuer, client_id, now_ms)
+            .context("cannot accept the provider's ID token")?;
+        ensure!(
+            claims.text("nonce") == Some(self.derive("nonce", attempt).as_str())
+                && claims.text("azp").is_none_or(|party| party == client_id),
+            "the provider's response belongs to another attempt. Try again"
+        );
+        Ok(claims)
+    }
+
+    fn redeem(
+        &self,
+        provider: &Discovery,
+        attempt: &Attempt,
+        code: &str,
+    ) -> anyhow::Result<Tokens> {
+        let (id, secret) = (
+            self.config.client_id.as_str(),
+            self.config.client_secret.as_str(),
+        );
+        let verifier = self.derive("verifier", attempt);
+        let mut form = vec![
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", attempt.redirect_uri.as_str()),
+            ("code_verifier", verifier.as_str()),
+        ];
+        let methods = provider.token_endpoint_auth_methods_supported.as_ref();
+        let takes_basic =
+            methods.is_none_or(|all| all.iter().any(|method| method == "client_secret_basic"));
+        // Both halves are form-encoded (RFC 6749, section 2.3.1).
+        let basic = STANDARD.encode(serde_urlencoded::to_string([(id, secret)])?.replace('=', ":"));
+        let text = self.call(&provider.token_endpoint, |agent| {
+            let mut request = agent.post(&provider.token_endpoint);
+            if secret.is_empty() {
+                form.push(("client_id", id));
+            } else if takes_basic {
+                request = request.header("authorization", format!("Basic {basic}"));
+            } else {
+                form.extend([("client_id", id), ("client_secret", secret)]);
+            }
+            request.send_form(form)
+        })?;
+        serde_json::from_str(&text).map_err(|_| {
+            anyhow!("the provider sent no ID token. Allow the scope openid for the client")
+        })
+    }
+
+    fn derive(&self, purpose: &str, attempt: &Attempt) -> String {
+        let parts = [
+            purpose,
+            &self.config.issuer,
+            &self.config.client_id,
+            &attempt.redirect_uri,
+            &attempt.secret,
+        ];
+        URL_SAFE_NO_PAD.encode(Sha256::digest(parts.join("\n")))
+    }
+
+    fn call(
+        &self,
+        url: &str,
+        send: impl FnOnce(Agent) -> Result<Response<Body>, ureq::Error>,
+    ) -> anyhow::Result<String> {
+        let unreachable = |why: String| anyhow!("cannot reach {url:.200}: {why}");
+        let agent = (self.connect)(url).map_err(unreachable)?;
+        let mut response = send(agent).map_err(|error| unreachable(error.to_string()))?;
+        let text = response
+            .body_mut()
+            .with_config()
+            .limit(RESPONSE_BYTES_MAX)
+            .read_to_string();
+        let text = text.map_err(|error| unreachable(error.to_string()))?;
+        if response.status().is_success() {
+            return Ok(text);
+        }
+        let body: Value = serde_json::from_str(&text).unwrap_or_default();
+        match body["error"].as_str() {
+            Some("invalid_client" | "unauthorized_client") => {
+                bail!("the provider does not accept the client ID or secret. Check both")
+            }
+            Some("invalid_grant") => {
+                bail!("the provider's code has expired or was already used. Try again")
+            }
+            _ => bail!(
+                "{url:.200} answered with status {}. Check the issuer URL and the provider",
+                response.status().as_u16()
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn client() -> (Client, Attempt) {
+        let config = IssuerConfig {
+            issuer: "idp".into(),
+            client_id: "console".into(),
+            ..IssuerConfig::default()
+        };
+        let connect: Connect = Box::new(|_| Err("offline".into()));
+        (
+            Client { config, connect },
+            Attempt {
+                secret: "one".into(),
+                redirect_uri: "here".into(),
+            },
+        )
+    }
+
+    #[test]
+    fn response_must_belong_to_the_attempt() {
+        let (client, mut attempt) = client();
+        let response = format!("code=a%2Fb&state={}", client.derive("state", &attempt));
+        assert_eq!(client.code(&attempt, &response).unwrap(), "a/b");
+        for more in ["&iss=other", "&error=access_denied"] {
+            assert!(
+                client.code(&attempt, &format!("{response}{more}")).is_err(),
+                "{more}"
+            );
+        }
+        assert!(client.code(&attempt, "code=a").is_err());
+        attempt.secret = "two".into();
+        assert!(client.code(&attempt, &response).is_err());
+    }
+
+    #[test]
+    fn id_token_must_belong_to_the_client_and_the_attempt() {
+        let (client, attempt) = client();
+        let accepts = |name: &str, value: Value| {
+            let mut claims = json!({ "iss": "idp", "sub": "7", "aud": "console", "exp": 200, "nonce": client.derive("nonce", &attempt) });
+            claims[name] = value;
+            client
+                .accept(
+                    serde_json::from_value(claims).unwrap(),
+                    "idp",
+                    &attempt,
+                    100_000,
+                )
+                .is_ok()
+        };
+        assert!(accepts("azp", json!("console")));
+        assert!(!accepts("exp", json!(1)) && !accepts("nonce", Value::Null));
+        for name in ["iss", "aud", "azp", "nonce"] {
+            assert!(!accepts(name, json!("other")), "{name}");
+        }
+    }
+
+    #[test]
+    fn plain_http_is_secure_only_on_loopback() {
+        assert!(
+            [
+                "https://idp.example/a",
+                "http://localhost",
+                "http://[::1]:1/"
+            ]
+            .into_iter()
+            .all(is_secure)
+        );
+        assert!(
+            !["http://idp.example", "javascript:a", "idp.example", ""]
+                .into_iter()
+                .any(is_secure)
+        );
+    }
+}
