@@ -32,11 +32,12 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
   await second.goto(rig.node.link);
   await second.getByText("this link has already been used").waitFor();
   await picture(second, "sign-in");
-  await second.getByLabel("API key or password").fill(rig.node.key);
+  await press(second, "Use an API key");
+  await second.getByLabel("API key").fill(rig.node.key);
   await press(second, "Sign in");
   await second.getByRole("link", { name: "First night" }).waitFor();
   assert.equal(await second.evaluate(() => document.cookie + JSON.stringify(localStorage)), "{}");
   await press(second, "Sign out");
-  await second.getByLabel("API key or password").waitFor();
+  await second.getByLabel("Email or username").waitFor();
   assert.equal(await second.evaluate(async () => (await fetch("/v1/events")).status), 401);
 });

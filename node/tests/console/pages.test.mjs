@@ -126,7 +126,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
       details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
       "report-settlement": [[/^Close period$/, "POST", `${of}/books/close`]],
       cluster: [[/^Drain$/, "POST", "/v1/nodes/x/drain"]],
-      access: [[/^Add a team member$/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
+      access: [[/^Create API key$/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
     };
     const refused = [];
     page.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
@@ -145,24 +145,10 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
   });
 }
 
-test("a person who was invited signs in, and the viewer tries a call with their rights", async (t) => {
+test("the API viewer tries a call with the user's rights", async (t) => {
   await furnished;
-  const page = await tab(t);
-  await go(page, "#/access");
-  await press(page, "Add a team member");
-  await page.getByLabel("For signing in").fill("Ben@example.org");
-  await page.getByLabel("Limits access to").fill("Opera");
-  await press(page.getByRole("dialog"), "Add a team member");
-  const password = await page.locator(".secret").innerText();
-
-  const bens = await tab(t, { key: null });
-  await bens.goto(`${rig.node.url}/#/api`);
-  await bens.getByLabel("API key or password").fill("wrong");
-  await bens.getByLabel("Username").fill("ben@example.org");
-  await press(bens, "Sign in");
-  await bens.getByText("Incorrect username or password").waitFor();
-  await bens.getByLabel("API key or password").fill(password);
-  await press(bens, "Sign in");
+  const bens = await tab(t, { key: await rig.node.organiser("Opera") });
+  await go(bens, "#/api");
   await bens.getByLabel("Search endpoints").fill("get /v1/session");
   await bens.getByText("GET /v1/session").click();
   await press(bens, "Send request");

@@ -1,21 +1,98 @@
-// The way in: a name with its password, or a key.
+// The screens before a session: sign-in, a forgotten password, and the links of invitations, resets and providers.
 
 import { Problem, send } from "../api.js";
-import { form, problemBox, submit } from "../ask.js";
-import { card, h, input } from "../dom.js";
-import { t } from "../text.js";
+import { problemBox, submit } from "../ask.js";
+import { callout } from "../components.js";
+import { bar, button, card, fill, h, input, quiet, values } from "../dom.js";
+import { newPassword } from "../team/password.js";
+import { finishSignOn, providerButtons, rememberTeam } from "../team/sign-on.js";
+import { language, t, word } from "../text.js";
 
 /** @param {Problem} error */
 const wrongPassword = (error) => Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
 
-/** @param {(session: Api["Session"]) => void} start @param {unknown} why */
+/** A form that is safe to repeat, so its errors do not discuss what was changed.
+ * @param {Child} fields @param {string} label @param {(given: Record<string, string>) => Promise<unknown>} run */
+function entry(fields, label, run) {
+  const outcome = h("div");
+  const element = h("form", { class: "form", onsubmit }, fields, outcome, bar(submit(label)));
+  /** @param {Event} event */
+  async function onsubmit(event) {
+    event.preventDefault();
+    if (element.ariaBusy) return;
+    element.ariaBusy = "true";
+    document.querySelector(".team-entry .problem")?.remove();
+    await run(values(element)).catch((error) => fill(outcome, problemBox(error.status === 0 && error.retry === "later" ? new Problem({ reason: "NO_ANSWER" }) : error, null)));
+    element.ariaBusy = null;
+  }
+  return element;
+}
+
+/** @param {(session: Api["Session"]) => unknown} start @param {unknown} why */
 export function signIn(start, why) {
-  const fields = [
-    input(t("sign.secret"), "secret", { type: "password", required: true, autofocus: true, autocomplete: "current-password" }, t("sign.secret.hint")),
-    input(t("sign.name"), "name", { autocomplete: "username" }, t("sign.name.hint")),
-  ];
-  document.title = `${t("sign.in")} · Onsale`;
-  return card(null, h("h1", {}, "Onsale"), why ? problemBox(why, () => location.reload()) : null,
-    form(fields, submit(t("sign.in")), async ({ name, secret }) =>
-      start(await (name.trim() ? send("POST", "/v1/session", { name, password: secret }).catch(wrongPassword) : send("POST", "/v1/session", { key: secret })))));
+  const screen = h("div", { class: "team-entry" });
+  const [, kind, value] = /^#(\w+)=(.*)/.exec(location.hash) ?? [];
+  const forgetLink = () => history.replaceState(null, "", "#/");
+  const back = () => button(t("entry.back"), () => withPassword(), "ghost");
+  // The screens share this field, so that it keeps its text.
+  const name = input(t("entry.name"), "name", { required: true, autocomplete: "username", autocapitalize: "none", inputmode: "email" });
+
+  /** @param {string} title @param {Child[]} content */
+  function show(title, ...content) {
+    document.title = `${title} · Onsale`;
+    fill(screen, card(null, h("h1", {}, title), content));
+    queueMicrotask(() => /** @type {HTMLElement | null} */ (screen.querySelector("input:not([hidden]), button"))?.focus());
+  }
+
+  /** @param {unknown} [problem] */
+  function withPassword(problem) {
+    const password = input(t("password"), "password", { type: "password", required: true, autocomplete: "current-password" });
+    show(t("sign.in"), problem ? problemBox(problem, () => location.reload()) : null,
+      entry([name, password], t("sign.in"), (given) => send("POST", "/v1/session", given).then(start, wrongPassword)),
+      providerButtons(),
+      h("div", { class: "bar spread" }, button(t("entry.forgot"), forgot, "ghost small"), button(t("entry.key.use"), withKey, "ghost small")));
+  }
+
+  function withKey() {
+    const key = input(t("entry.key"), "key", { type: "password", required: true }, t("entry.key.hint"));
+    show(t("sign.in"), entry(key, t("sign.in"), (given) => send("POST", "/v1/session", given).then(start)), back());
+  }
+
+  function forgot() {
+    show(t("entry.reset"), quiet(t("entry.reset.hint")), entry(name, t("entry.reset.send"), async ({ name: email }) => {
+      await send("POST", "/v1/password-reset", { email, language });
+      show(t("entry.sent"), callout("info", t("entry.sent.text", { email })), quiet(t("entry.sent.hint")), back());
+    }), back());
+  }
+
+  /** @param {Api["TeamMember"]} member */
+  function choosePassword({ status, username, organiser, roles }) {
+    const isNew = status === "invited";
+    const about = { team: organiser || "Onsale", email: username, roles: new Intl.ListFormat(language).format(roles.map((role) => word("role", role))) };
+    rememberTeam(organiser);
+    show(t(isNew ? "entry.join" : "entry.choose", about), quiet(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
+      entry(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (given) => {
+        const session = await send("POST", "/v1/password", { ...given, token: value });
+        forgetLink();
+        start(session);
+      }),
+      isNew && providerButtons());
+  }
+
+  if (kind === "sso") {
+    show(t("entry.wait"));
+    finishSignOn(value).then(start, withPassword);
+  } else if (kind === "invite" || kind === "reset") {
+    // The link stays in the address until it is used, because changing the language reloads the page.
+    show(t("entry.wait"));
+    send("POST", "/v1/password-link", { token: value }).then(choosePassword, (error) => {
+      forgetLink();
+      withPassword(error.status === 401 ? new Problem({ reason: "LINK_ENDED", detail: error.message }) : error);
+    });
+  } else {
+    if (kind === "team") rememberTeam(new URLSearchParams(location.hash.slice(1)).get("team") ?? "");
+    if (kind) forgetLink();
+    withPassword(why);
+  }
+  return screen;
 }
