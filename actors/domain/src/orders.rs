@@ -476,6 +476,14 @@ impl Orders {
         self.feed.later.clear();
     }
 
+    pub(crate) fn end_test_payments(&mut self, hash_seed: u64) {
+        let kept = self
+            .payments
+            .take()
+            .map(|known| Box::new(known.after_test(hash_seed)));
+        self.payments = kept.filter(|kept| kept.all().next().is_some());
+    }
+
     /// Notes that a trial begins anew.
     pub(crate) fn begin_trial(&mut self) {
         self.feed.trials = self.feed.trials.saturating_add(1);

@@ -65,7 +65,7 @@ rejections! {
     9  PhaseForbids { phase: Phase => a }
         Conflict Never "this is not allowed in the current phase of the sale";
     10 OnlyInTestMode
-        Conflict Never "only an event in test mode can be reopened";
+        Conflict Never "this is possible only for an event in test mode";
     11 RulesInvalid
         Unusable Never "the rules conflict with each other or with the seating plan";
     12 NotOnSale { phase: Phase => a }
@@ -330,6 +330,10 @@ rejections! {
         Conflict Never "this ID document is in the waiting room already. Each person can enter only once";
     123 NamesDiffer
         Conflict Never "the visitor joined with other names. To change them, leave and join again";
+    124 ImportUnderWay
+        Conflict Later "an import is in progress for this event";
+    125 ImportAborted
+        Conflict Never "nothing was imported, because seats were taken meanwhile or a node did not respond";
 }
 
 impl Rejection {

@@ -159,6 +159,12 @@ impl Map {
         Ok(())
     }
 
+    pub(super) fn set_test_mode(&mut self, set: &pb::SetTestMode) -> Result<(), MapRejection> {
+        let sale = self.sales.get_mut(&set.sale_id);
+        sale.ok_or(MapRejection::UnknownSale)?.test_mode = set.test_mode;
+        Ok(())
+    }
+
     pub(super) fn remove_sale(&mut self, remove: &pb::RemoveSale) -> Result<(), MapRejection> {
         let stay = self.stay(remove.sale_id).ok_or(MapRejection::UnknownSale)?;
         // The group that has forgotten the sale may not be the one that has it now.

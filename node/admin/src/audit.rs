@@ -88,7 +88,8 @@ impl Admin {
     /// Returns whether news goes to a destination of this name.
     pub fn has_destination(&self, name: &str) -> bool {
         let mut destinations = self.parts.settings.destinations.iter();
-        destinations.any(|destination| destination.name == name)
+        name == crate::notifications::dispatcher::STORED_SERVER
+            || destinations.any(|destination| destination.name == name)
     }
 
     /// Writes an entry that holds nothing but the byline of the present call.

@@ -29,7 +29,14 @@ impl Admin {
         request: SearchEventsRequest,
         by: &Operator,
     ) -> Answer<CataloguePage> {
-        let found = self.catalogue.search(
+        // The page of a series must show what was just done to it.
+        let uncached = catalogue::Catalogue::default();
+        let source = if request.series_id == 0 {
+            &self.catalogue
+        } else {
+            &uncached
+        };
+        let found = source.search(
             self.parts.place.as_ref(),
             &request,
             Viewer::default(),

@@ -138,7 +138,7 @@ impl Admin {
         self.command(event_id, key, Command::OpenSale).await
     }
 
-    /// Whether the event is in test mode stays as it was created.
+    /// Leaves test mode as it is.
     pub async fn set_rules(
         &self,
         event_id: u64,

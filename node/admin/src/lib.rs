@@ -22,6 +22,7 @@ mod funding;
 mod halls;
 mod house_box_office;
 mod house_seats;
+mod imports;
 mod invitations;
 mod key_history;
 mod leases;

@@ -2,19 +2,23 @@
 
 use std::sync::Arc;
 
+use cluster::map::SaleEntry;
 use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
+use domain::policy::Policy;
+use domain::price::List;
 use onsale_api::ledger::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
 use prices::policy::Known;
+use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::ledger::DebtTotals;
-use crate::notifications::dispatcher::serves;
+use crate::notifications::dispatcher::{STORED_SERVER, serves};
 use crate::prices::must_be_original;
 
 impl Admin {
@@ -39,9 +43,21 @@ impl Admin {
         file: &[u8],
     ) -> Answer<responses::Applied> {
         let source = price_list::policy_text(file)?;
+        self.leading_replica(event_id)?;
+        let _turn = self.editing.lock(event_id).await;
+        self.put_policy(by, event_id, key, source).await
+    }
+
+    /// Sets a policy. The caller holds the event's lock.
+    pub(crate) async fn put_policy(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        source: String,
+    ) -> Answer<responses::Applied> {
         must_be_original(&source)?;
         let replica = self.proved(event_id).await?;
-        let _turn = self.editing.lock(event_id).await;
         // Letters carry codes, so the event has to have its secret.
         let venue = self.venue(&replica, key).await?;
         let (prices, before) = self
@@ -53,51 +69,7 @@ impl Admin {
             self.entry(event_id)?,
             prices.as_ref().map(|(_, known)| &known.list),
         );
-        let destinations = self
-            .parts
-            .settings
-            .destinations
-            .iter()
-            .filter(|one| serves(one, &event.organiser));
-        let mut known = Known {
-            currency: list.and_then(|list| prices::Currency::of(&list.currency)),
-            types: list
-                .iter()
-                .flat_map(|list| &list.types)
-                .map(|kind| kind.id.clone())
-                .collect(),
-            rules: list
-                .iter()
-                .flat_map(|list| &list.limits)
-                .map(|rule| rule.id.clone())
-                .collect(),
-            sections: venue
-                .map
-                .sections
-                .iter()
-                .map(|section| section.name.clone())
-                .collect(),
-            seats: (venue.map.sections.iter())
-                .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
-                .map(|seats: u32| (seats > 0).then_some(seats))
-                .collect(),
-            partners: self
-                .parts
-                .cluster
-                .map()
-                .partners
-                .values()
-                .map(|one| (PartnerId(one.id), one.name.clone()))
-                .collect(),
-            destinations: destinations.map(|one| one.name.clone()).collect(),
-            starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
-        };
-        // A funded rule may have left the price list, and an organiser cannot remove its ID here.
-        for id in &before.platform_pays {
-            if !known.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
-                known.rules.push(id.clone());
-            }
-        }
+        let known = self.policy_names(&event, &venue.map, list, &before);
         let read = move || prices::policy::read(&source, &known, timestamp::read);
         let read = self.parse(event_id, read).await?;
         let mut policy =
@@ -128,6 +100,69 @@ impl Admin {
             .await?;
         applied.warnings.extend(no_email.filter(|_| has_default));
         Ok(self.with_file_warnings(applied).await)
+    }
+
+    /// Returns the names that an event's next policy may use.
+    pub(crate) fn policy_names(
+        &self,
+        event: &SaleEntry,
+        map: &SeatMap,
+        list: Option<&List>,
+        before: &Policy,
+    ) -> Known {
+        let destinations = self
+            .parts
+            .settings
+            .destinations
+            .iter()
+            .filter(|one| serves(one, &event.organiser));
+        let mut known = Known {
+            currency: list.and_then(|list| prices::Currency::of(&list.currency)),
+            types: list
+                .iter()
+                .flat_map(|list| &list.types)
+                .map(|kind| kind.id.clone())
+                .collect(),
+            rules: list
+                .iter()
+                .flat_map(|list| &list.limits)
+                .map(|rule| rule.id.clone())
+                .collect(),
+            sections: map
+                .sections
+                .iter()
+                .map(|section| section.name.clone())
+                .collect(),
+            seats: (map.sections.iter())
+                .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
+                .map(|seats: u32| (seats > 0).then_some(seats))
+                .collect(),
+            partners: self
+                .parts
+                .cluster
+                .map()
+                .partners
+                .values()
+                .map(|one| (PartnerId(one.id), one.name.clone()))
+                .collect(),
+            destinations: destinations
+                .map(|one| one.name.clone())
+                .chain(
+                    self.parts
+                        .courier
+                        .stored_server(&event.organiser)
+                        .map(|_| STORED_SERVER.to_owned()),
+                )
+                .collect(),
+            starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
+        };
+        // A funded rule may have left the price list, and an organiser cannot remove its ID here.
+        for id in &before.platform_pays {
+            if !known.rules.iter().any(|rule| rule.eq_ignore_ascii_case(id)) {
+                known.rules.push(id.clone());
+            }
+        }
+        known
     }
 
     /// Cancels the event, if the caller has its name right: nothing undoes this.

@@ -74,10 +74,21 @@ impl Admin {
         self.must_be_finished(event_id).await?;
         self.leading_replica(event_id)?;
         let _turn = self.editing.lock(event_id).await;
+        self.change_locked(by, event_id, key, change).await
+    }
+
+    /// Does the work of `change`. The caller has checked the log level, and holds the event's lock.
+    pub(crate) async fn change_locked(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        change: EventChange,
+    ) -> Answer<ChangedEvent> {
         let old = self.entry(event_id)?;
         let mut new = self.changed(&old, &change)?;
         // A new name or organiser needs nothing of the sale, which may be frozen.
-        if !has_details
+        if change.details == Details::default()
             && change.starts_at.is_none()
             && change.venue.is_none()
             && change.refund_until.is_none()
@@ -255,7 +266,9 @@ impl Admin {
         let destinations = self
             .report(event_id, |sale, _| sale.desk().positions.len())
             .await?;
-        if notifies && (destinations == 0 || self.parts.settings.destinations.is_empty()) {
+        let can_send = !self.parts.settings.destinations.is_empty()
+            || self.sends_email(&self.entry(event_id)?.organiser);
+        if notifies && (destinations == 0 || !can_send) {
             warnings.push(
                 "the event sends no email, SMS or webhook, so you must tell its buyers yourself"
                     .into(),

@@ -214,6 +214,7 @@ impl Admin {
             self.sync_files(event_id).await?;
         }
         self.sync_schedule(event_id).await?;
+        self.sync_test_mode(event_id).await?;
         self.sync_zone(event_id).await.map(drop)
     }
 }

@@ -62,6 +62,7 @@ impl Admin {
         if change.prices.is_none()
             && change.policy.is_none()
             && change.published.is_none()
+            && !change.leave_test_mode
             && change.state.is_none()
         {
             return Err(Problem::bad_request(
@@ -144,6 +145,11 @@ impl Admin {
             }
             notes = applied?.warnings;
             is_changed = true;
+        }
+        if change.leave_test_mode {
+            let left = Box::pin(self.leave_test_mode(event_id)).await?;
+            is_changed |= left.changed;
+            notes.extend(left.warnings);
         }
         if let Some(published) = change.published {
             is_changed |= self.publish(event_id, published).await?;

@@ -19,7 +19,7 @@ impl Admin {
     }
 
     /// Names the tickets that cannot be sold because no gate would admit them.
-    async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+    pub(crate) async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
         const NAMED_MAX: usize = 5;
         let now_ms = self.now_ms();
         let (gaps, is_late, is_missed) = self

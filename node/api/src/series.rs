@@ -24,6 +24,8 @@ pub struct ChangeSeries {
     pub fixed_sale_dates: bool,
     /// Whether partners' searches find the performances.
     pub published: Option<bool>,
+    /// Deletes the test orders of performances in test mode, and makes them real. This comes before `state`.
+    pub leave_test_mode: bool,
     pub state: Option<SeriesState>,
     pub only: PerformanceFilter,
 }

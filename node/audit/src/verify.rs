@@ -87,7 +87,10 @@ pub fn verify(export: impl BufRead, kept: &[Kept], key: Option<&Key>) -> Result<
         })?;
         records += file.trail(&name, &heads, |line| {
             if let Some(change) = line.change
-                && change.command.as_deref() == Some("reopen_sale")
+                && matches!(
+                    change.command.as_deref(),
+                    Some("reopen_sale" | "leave_test_mode")
+                )
                 && change.outcome == DONE
                 && let Some((event_id, Name::Changes { life })) = read_name(&name)
             {

@@ -106,6 +106,7 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Shown> {
                 policy: set.policy.as_deref().map(files::policy).transpose()?,
                 fixed_sale_dates: set.fixed_sale_dates,
                 published: (set.publish || set.unpublish).then_some(set.publish),
+                leave_test_mode: false,
                 state: set.state,
                 only: set.only,
             };

@@ -8,6 +8,7 @@ mod decryptor;
 mod master;
 mod master_file;
 mod person_search;
+mod stored_secret;
 
 pub use self::config::PrivacyConfig;
 pub use self::decryptor::Decryptor;

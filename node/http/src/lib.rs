@@ -22,6 +22,7 @@ mod feature_flags;
 mod forecast;
 mod halls;
 mod health;
+mod imports;
 mod layout;
 mod leases;
 mod ledger;

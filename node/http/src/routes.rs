@@ -43,6 +43,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Prices", prices::rows);
     rows.part("Prices", crate::terms::rows);
     rows.part("Prices", crate::promo_codes::rows);
+    rows.part("Events", crate::imports::rows);
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
     rows.part("Orders", search::rows);

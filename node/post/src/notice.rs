@@ -80,6 +80,11 @@ pub enum About {
     SignIn {
         code: String,
     },
+    /// An email to staff: a table of the language files, and the values of its placeholders.
+    Staff {
+        occasion: &'static str,
+        values: Vec<(&'static str, String)>,
+    },
     Test,
 }
 

@@ -22,5 +22,6 @@ mod returns;
 mod reversals;
 mod schedule;
 mod shop;
+mod test_mode;
 mod vault;
 mod walk;

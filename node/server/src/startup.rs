@@ -284,8 +284,8 @@ fn warn_without_email(config: &post::Config) {
     {
         tracing::warn!(
             target: LOG_TARGET,
-            "no email is being sent, because no email server is configured. The console shows each event's emails. \
-             To send emails, add a server to notifications.destinations"
+            "no email is being sent unless a mail server is set up under Settings in the console, because \
+             notifications.destinations has none. The console shows each event's emails"
         );
     }
 }

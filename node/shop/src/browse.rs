@@ -21,6 +21,7 @@ pub fn routes(routes: &mut Routes) {
     routes.public("/", 10, home::page);
     routes.public("/search", 10, search::page);
     routes.public("/e/{event}", 5, event::page);
+    routes.get("/e/{event}/preview/{token}", event::preview);
     routes.public("/e/{event}/event.ics", 5, calendar::event);
     routes.public("/e/{event}/sale.ics", 5, calendar::sale);
     routes.get("/o/{token}/event.ics", calendar::order);

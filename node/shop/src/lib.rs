@@ -37,6 +37,7 @@ mod page;
 mod picker;
 mod plan;
 mod prelude;
+mod preview;
 mod queue;
 mod response;
 mod routes;
@@ -53,6 +54,7 @@ mod voucher;
 
 pub use config::Config;
 pub use listener::{Connection, Handshake};
+pub use preview::preview_path;
 pub use server::Server;
 
 const LOG_TARGET: &str = "onsale::shop";

@@ -29,6 +29,10 @@ impl Sale {
         is_open: bool,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
+        // A node may still offer the sandbox for a moment after the sale has left test mode.
+        if self.level >= 3 && name.provider.is(Payment::TEST_PROVIDER) && !self.rules().test_mode {
+            return Err(Rejection::OnlyInTestMode);
+        }
         let verdict = self.orders.judge(order, name, money)?;
         let payment = self.payment(order).cloned();
         let bought = match (verdict, &payment) {

@@ -16,6 +16,7 @@ impl Sale {
         if !self.seating.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
+        self.check_no_import()?;
         if self.phase == Phase::Announced {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
@@ -47,7 +48,10 @@ impl Sale {
     fn reopen_after_sale(&mut self) {
         let policy = self.after_sale.desk.policies.pop();
         let schedule = self.desk().schedule;
+        // Other events may still ask how an import ended.
+        let imports = self.desk().imports.clone();
         let default_email = self.desk().default_email.clone();
+        let room_options = self.desk().room_options.clone();
         // Providers keep their numbers, so the sequence of the payments does not matter.
         let providers = self.books().providers().to_vec();
         *self.after_sale = AfterSale::new(
@@ -58,7 +62,9 @@ impl Sale {
             },
         );
         self.after_sale.desk.schedule = schedule;
+        self.after_sale.desk.imports = imports;
         self.after_sale.desk.default_email = default_email;
+        self.after_sale.desk.room_options = room_options;
         self.sync_positions();
         if let Some((_, policy)) = policy {
             self.put_policy(policy);

@@ -19,7 +19,12 @@ impl Sale {
         self.seating.check_rules(rules)?;
         self.changing = true;
         let is_shared = self.seating.rules().shared_buyers;
-        self.seating.set_rules(rules);
+        let mut rules = rules.clone();
+        // A node that has not heard of `LeaveTestMode` yet must not undo it.
+        if self.level >= 3 {
+            rules.test_mode = self.seating.rules().test_mode;
+        }
+        self.seating.set_rules(&rules);
         if is_shared != rules.shared_buyers {
             self.orders.recount_prices(&self.seating);
         }

@@ -122,6 +122,9 @@ pub struct Payment {
 }
 
 impl Payment {
+    /// The built-in sandbox, in which no money moves.
+    pub const TEST_PROVIDER: &'static str = "onsale-test";
+
     /// Returns whether money has to go back.
     pub(crate) fn is_owing(&self) -> bool {
         self.charges
@@ -342,6 +345,29 @@ impl Payments {
 
     pub(super) fn begin(&mut self, NewPayment(payment): NewPayment) {
         self.add(payment);
+    }
+
+    /// Returns the payments that outlast test mode, because their money may be real or a season ticket refers to them.
+    /// None of them can become an order any more.
+    pub(super) fn after_test(&self, hash_seed: u64) -> Payments {
+        let mut kept = Payments::new(hash_seed);
+        let mut all = Vec::from_iter(self.all().cloned());
+        all.sort_unstable_by_key(|payment| payment.order);
+        for mut payment in all {
+            let is_simulated = payment.provider.is(Payment::TEST_PROVIDER)
+                && payment
+                    .charges
+                    .iter()
+                    .all(|charge| charge.elsewhere.is_none());
+            if !is_simulated || payment.is_for_season() {
+                payment.lapsed = None;
+                if payment.stage == Stage::Awaiting {
+                    payment.stage = Stage::Over;
+                }
+                kept.add(payment);
+            }
+        }
+        kept
     }
 
     /// The hold has ended unpaid, or its order is paid by somebody else's word.

@@ -6,6 +6,7 @@
 //! ```
 
 mod destination;
+mod mail_servers;
 mod metrics;
 mod priority;
 mod queue;
@@ -23,13 +24,14 @@ use async_trait::async_trait;
 use domain::after_sale::Position;
 use domain::command::{Attempts, Service};
 use onsale_auth::breaker::{Breakers, Kind};
-use onsale_engine::routing::ClusterRouter;
+use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
 use post::{Adapter, Carries, DestinationConfig};
 use prometheus::Registry;
 use tokio::sync::Semaphore;
 
 use self::destination::{Destination, Rendering};
+pub(crate) use self::mail_servers::{STORED_SERVER, account};
 use self::metrics::DeliveryMetrics;
 use self::session::Session;
 use super::messages::Stationery;
@@ -45,6 +47,8 @@ pub struct Dispatcher {
     destinations: BTreeMap<String, Arc<Destination>>,
     /// The destinations that can be an event's default, the preferred first.
     defaults: Vec<DestinationConfig>,
+    allow_private: Vec<String>,
+    opened: mail_servers::Opened,
     names: SeatNames,
     stationery: Arc<Stationery>,
     rendering: Rendering,
@@ -81,6 +85,8 @@ impl Dispatcher {
             place: Arc::downgrade(place),
             destinations: destinations.collect(),
             defaults,
+            allow_private: config.inside.clone(),
+            opened: Default::default(),
             names: SeatNames::default(),
             stationery: Arc::new(Stationery::new(config)?),
             sign_ins: Default::default(),
@@ -108,6 +114,9 @@ impl Dispatcher {
     }
 
     pub(crate) fn carries(&self, name: &str) -> Option<Carries> {
+        if name == STORED_SERVER {
+            return Some(Carries::Mail);
+        }
         Some(self.destinations.get(name)?.config.carries)
     }
 
@@ -115,31 +124,44 @@ impl Dispatcher {
     ///
     /// A node without a server keeps `current`, so that messages wait while the nodes' configurations differ.
     pub(crate) fn default_email<'a>(&'a self, organiser: &str, current: &'a str) -> &'a str {
+        match self.stored_server(organiser) {
+            Some(_) => STORED_SERVER,
+            None => self.configured_email(organiser, current),
+        }
+    }
+
+    fn configured_email<'a>(&'a self, organiser: &str, current: &'a str) -> &'a str {
         let usable = self.defaults.iter().filter(|it| serves(it, organiser));
         let best = usable.min_by_key(|it| it.name != current);
         best.map_or(current, |it| &it.name)
     }
 
-    pub(crate) fn last_error(&self, name: &str) -> String {
-        match self.destinations.get(name) {
-            Some(destination) => destination.last_error(),
-            None if name == NO_SERVER => String::new(),
-            None => "the leader's configuration has no such destination".into(),
+    pub(crate) fn last_error(&self, name: &str, event_id: u64) -> String {
+        match self.destination(name, &self.organiser(event_id).unwrap_or_default()) {
+            Ok(destination) => destination.last_error(),
+            Err(_) if name == NO_SERVER => String::new(),
+            Err(why) => why,
         }
+    }
+
+    fn organiser(&self, event_id: u64) -> Option<String> {
+        let map = self.place.upgrade()?.map()?;
+        Some(map.sales.get(&event_id)?.organiser.clone())
     }
 
     /// Returns the command that gives an event's default email to a new server, or passes over it if there is none.
     async fn redirect(&self, sale: &SaleHandle, from: &Position) -> Option<Service> {
-        let map = self.place.upgrade()?.map()?;
-        let organiser = &map.sales.get(&sale.id().0)?.organiser;
-        let destination = self.default_email(organiser, &from.destination).to_owned();
-        if destination == NO_SERVER {
+        let organiser = self.organiser(sale.id().0)?;
+        if self.default_email(&organiser, &from.destination) == NO_SERVER {
             tokio::time::sleep(RECORD_EVERY).await;
+            // The map of a node that is starting may lack the organiser's server.
+            self.place.upgrade().filter(|place| place.is_ready())?;
         }
         let read = sale.read(|sale| {
             (sale.desk().uses_default_email()).then(|| (sale.trials(), sale.news_len()))
         });
         let (trials, next) = read.await.ok()??;
+        let destination = self.default_email(&organiser, &from.destination).to_owned();
         if destination != from.destination {
             return Some(Service::SetDefaultEmail { destination });
         }
@@ -157,16 +179,21 @@ impl Dispatcher {
 #[async_trait]
 impl Destinations for Dispatcher {
     async fn deliver(&self, sale: &SaleHandle, from: Position) -> Round {
+        let event_id = sale.id().0;
+        let stored = || self.stored_server(&self.organiser(event_id)?);
+        let before = stored();
         if let Some(record) = self.redirect(sale, &from).await {
             return Round {
                 records: vec![record],
                 failed: None,
             };
         }
-        if let Some(destination) = self.destinations.get(&from.destination) {
-            match Session::run(self, destination, sale, &from).await {
+        let organiser = self.organiser(event_id).unwrap_or_default();
+        if let Ok(destination) = self.destination(&from.destination, &organiser) {
+            let is_outdated = || destination.config.carries == Carries::Mail && stored() != before;
+            match Session::run(self, &destination, sale, &from, is_outdated).await {
                 Ok(()) => return Round::default(),
-                Err(why) => destination.note(sale.id().0, why.to_string()),
+                Err(why) => destination.note(event_id, why.to_string()),
             }
         }
         Round {

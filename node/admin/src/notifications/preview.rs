@@ -14,7 +14,7 @@ use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use post::{Carries, DestinationConfig, Email};
 
-use super::dispatcher::serves;
+use super::dispatcher::{STORED_SERVER, serves};
 use super::messages::{Draft, Letterhead, SaleFacts};
 use crate::Admin;
 
@@ -41,7 +41,16 @@ impl Admin {
             )
         });
         let ((uses_default, chosen), organiser) = (used.await?, self.entry(event_id)?.organiser);
-        let servers = self.parts.settings.destinations.iter();
+        let stored = self
+            .parts
+            .courier
+            .stored_server(&organiser)
+            .map(|_| DestinationConfig {
+                name: STORED_SERVER.into(),
+                carries: Carries::Mail,
+                ..Default::default()
+            });
+        let servers = self.parts.settings.destinations.iter().chain(&stored);
         let servers = Vec::from_iter(
             servers.filter(|one| one.carries == Carries::Mail && serves(one, &organiser)),
         );

@@ -87,8 +87,8 @@ fn choose<'a>(
             Problem::bad_request(format!("destination: is not configured on this node, which has {names:?}"))
         })?,
         None => all.iter().find(|one| one.carries == Carries::Mail).ok_or_else(|| {
-            let why = "no email server is configured, so no email is being sent. Add a destination with carries = \
-                 \"email\" to notifications.destinations, and restart the node";
+            let why = "no email server is configured in notifications.destinations. Add one there, or set one up \
+                 and test it under Settings in the console";
             Problem::new(Reason::Conflict, why)
         })?,
     };

@@ -122,7 +122,7 @@ impl Admin {
                 "waiting_since": oldest.map(|entry| timestamp::show(entry.at_ms as i64)),
                 "failed": position.failed_count(),
                 "set_aside": Vec::from_iter(failed.iter().map(|message| message.sequence)),
-                "last_trouble": has_error.then(|| self.parts.courier.last_error(name)),
+                "last_trouble": has_error.then(|| self.parts.courier.last_error(name, event_id)),
             }));
             let has_address = matches!(
                 self.parts.courier.carries(name),

@@ -209,7 +209,8 @@ pub fn differences(client: &Client, wanted: &Wanted, event: &EventSummary) -> an
     let mut plan = Plan::default();
     if said.test_mode != event.entry.test_mode {
         let is = if event.entry.test_mode { "on" } else { "off" };
-        let what = format!("test mode is {is}, and can only be set when an event is created");
+        let what =
+            format!("test mode is {is}, and a file can set it only when an event is created");
         plan.stays.push(what);
     }
     let layout: responses::Layout = client.get(&format!("/v1/events/{id}/layout"))?;

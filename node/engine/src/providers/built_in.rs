@@ -8,7 +8,7 @@ use domain::sale::Due;
 use domain::{ChargeName, Money};
 
 /// Its name as a provider.
-pub const NAME: &str = "onsale-test";
+pub const NAME: &str = domain::Payment::TEST_PROVIDER;
 
 fn provider() -> Word {
     Word::new(NAME).unwrap_or_default()

@@ -37,7 +37,10 @@ impl Wording {
         let key = format!("{occasion}.more");
         let mut more = Vec::from_iter(language.has(&key).then(|| language.text(&key)));
         more.extend(details.remarks.iter().map(String::as_str));
-        let button = if matches!(notice.about, About::SignIn { .. }) {
+        let own_button = format!("{occasion}.button");
+        let button = if language.has(&own_button) {
+            own_button.as_str()
+        } else if matches!(notice.about, About::SignIn { .. }) {
             "button.sign_in"
         } else if !notice.order.is_empty() {
             "button.order"
@@ -106,6 +109,7 @@ fn occasion(notice: &Notice) -> &'static str {
         About::WaitingList { .. } => "waiting_list",
         About::Cancelled => "cancelled",
         About::SignIn { .. } => "sign_in",
+        About::Staff { occasion, .. } => occasion,
         About::Test => "test",
     }
 }
@@ -122,6 +126,10 @@ fn text(notice: &Notice, occasion: &str) -> String {
         About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
         About::SignIn { code } if code.is_empty() => plain(&key),
         About::SignIn { code } => with("sign_in.with_code", "code", code),
+        About::Staff { values, .. } => {
+            let values = values.iter().map(|(name, value)| (*name, value.as_str()));
+            language.fill(&key, &Vec::from_iter(values))
+        }
         About::Given { ticket } => with(&key, "ticket", ticket),
         About::Offered { ticket, price } => {
             language.fill(&key, &[event, ("ticket", ticket), ("amount", price)])

@@ -89,7 +89,7 @@ impl Occasion {
             About::Offered { .. } => Occasion::ResaleOffered,
             About::YourTurn { .. } => Occasion::YourTurn,
             About::WaitingList { .. } => Occasion::WaitingList,
-            About::Test | About::SignIn { .. } => Occasion::Test,
+            About::Test | About::SignIn { .. } | About::Staff { .. } => Occasion::Test,
             About::Moved { .. } if notice.details.change == EventChange::Venue => {
                 Occasion::NewVenue
             }
@@ -146,6 +146,7 @@ impl Variable {
             | About::Given { .. }
             | About::Cancelled
             | About::SignIn { .. }
+            | About::Staff { .. }
             | About::Test => ("", "", ""),
         };
         // An order's id fits only without its hyphens.

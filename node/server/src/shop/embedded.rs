@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use cluster::Cluster;
 use cluster::components::{Accepted, Io};
 use futures::FutureExt as _;
-use onsale_admin::Admin;
+use onsale_admin::{Admin, ShopLinks};
 use onsale_shop::{Connection, Handshake, Server};
 use prometheus::Registry;
 use tls::{Listener, Tls};
@@ -54,6 +54,14 @@ pub struct Node {
 /// Takes the shop's port, prints its URL, and runs it until the node leaves.
 pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     if !config.enabled {
+        // The shop may run in a process of its own.
+        if let Some(settings) = config
+            .settings()
+            .ok()
+            .filter(|it| !it.public_url.is_empty())
+        {
+            node.admin.link_to_shop(links(&settings));
+        }
         return Ok(());
     }
     let mut settings = config.settings()?;
@@ -66,6 +74,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         if node.tls.is_some() { "https" } else { "http" },
         &address,
     );
+    node.admin.link_to_shop(links(&settings));
     let is_lazy = *config == ShopConfig::default();
     tokio::spawn(async move {
         if let Err(error) = node.run(settings, listener, is_lazy).await {
@@ -73,6 +82,15 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         }
     });
     Ok(())
+}
+
+fn links(settings: &onsale_shop::Config) -> ShopLinks {
+    ShopLinks {
+        url: settings.public_url.clone(),
+        is_public: settings.is_published(),
+        secret: settings.secrets.first().cloned(),
+        preview_path: onsale_shop::preview_path,
+    }
 }
 
 /// Fails only for an address that the operator chose.

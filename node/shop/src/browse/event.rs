@@ -14,6 +14,19 @@ const RELATED_MAX: usize = 4;
 
 pub async fn page(cx: Context) -> Reply {
     let offered = offer::requested(&cx).await?;
+    show(cx, offered).await
+}
+
+pub async fn preview(cx: Context) -> Reply {
+    let offered = offer::load(&cx, crate::preview::event_id(&cx)?).await?;
+    if !offered.is_hidden() {
+        return cx.redirect(format!("/e/{}", offered.event.event_id));
+    }
+    show(cx, offered).await
+}
+
+async fn show(cx: Context, offered: Arc<Offered>) -> Reply {
+    let is_preview = offered.is_hidden();
     let event = &offered.event;
     let status = Status::of(event);
     let is_over = status.is_over();
@@ -35,12 +48,14 @@ pub async fn page(cx: Context) -> Reply {
     let profile = cx.profile(event.event_id, cx.language()).await;
     let description = cx.description(event);
     let action = match status::action(&cx, event) {
+        _ if is_preview => None,
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
         Some(("waitlist", _)) if !offered.offer.sends_email => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &offered) => None,
         action => action,
     };
     let body = html! {
+        @if is_preview { (ui::notice(Tone::Warning, cx.t("browse.notice.preview"))) }
         (hero(&cx, &offered, action, !dates.0.is_empty()))
         (notices(&cx, &offered))
         div.split {
@@ -70,7 +85,7 @@ pub async fn page(cx: Context) -> Reply {
             @if !is_over {
                 div.stack.beside {
                     (good_to_know(&cx, &offered))
-                    (share(&cx, event))
+                    @if !is_preview { (share(&cx, event)) }
                 }
             }
         }

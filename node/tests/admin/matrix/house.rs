@@ -119,6 +119,7 @@ impl House {
         }];
         base.sale.move_pause_max_ms = 20_000;
         base.node.log_filter = "info,onsale=trace".into();
+        base.post.inside = vec!["127.0.0.1".into()];
         base.node.site = "west".into();
         adjust(&mut base);
         let local = start(1, base);

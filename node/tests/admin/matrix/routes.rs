@@ -14,6 +14,7 @@ use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, i
 use super::{DONE, Row, Sample};
 use crate::admin::HALL;
 use crate::admin::ask::Asked;
+use crate::admin::mail_server::Smtp;
 
 /// Replaces the keys that sign the cluster's tokens.
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
@@ -84,6 +85,7 @@ impl Row for Route {
             ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
             (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
+            (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
             // Lists: `organisers.rs` looks into them.
             _ => None,
@@ -246,7 +248,9 @@ impl Route {
         let query = match (self.method, self.tail()) {
             ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
             ("POST", "/v1/prices/explain" | "/prices/explain") => "?ticket=Front",
+            ("POST", "/imports" | "/imports/check") => "?kind=guests",
             ("POST", "/codes/import") => "?rule=guests",
+            (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
             (_, "/v1/identity-provider") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads") => "?organiser=Opera",
@@ -342,6 +346,8 @@ impl Route {
                 json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
+            (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
+            (_, "/v1/plans/seat-list") => return "Row,Seat\nA,1-4\n".into(),
             (_, "/codes/import") => return "code\nAB-12\n".into(),
             (_, "/codes/remove") => json!({ "rule": "guests", "all": true }),
             (_, "/rehearsal") => json!({ "visitors": 1 }),
@@ -401,6 +407,10 @@ impl Route {
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
+            (_, "/v1/mail-server") => Smtp::start().settings(),
+            (_, "/v1/mail-server/test") => {
+                json!({ "server": Smtp::start().settings(), "to": "eve@opera.example" })
+            }
             (_, "/v1/shedding") => json!({}),
             (_, "/v1/breakers") => json!({ "name": "post:mail" }),
             (_, "/v1/releases") => json!({ "name": "shop-cart", "tolerance": 100 }),

@@ -150,7 +150,12 @@ impl Reader {
                 let sold = self.sale.tickets_sold();
                 self.appoint(line, Appointment::StopSoldOut { sold });
             }
-            Command::ReopenSale => {
+            command
+                if matches!(
+                    command.kind().about().name,
+                    "reopen_sale" | "leave_test_mode"
+                ) =>
+            {
                 self.meant.obstacle = Some("it is a test event that was reset");
             }
             Command::Service(service) if matches!(**service, Service::PinSeason { .. }) => {

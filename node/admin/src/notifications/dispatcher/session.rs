@@ -52,12 +52,13 @@ struct Scan {
 }
 
 impl<'a> Session<'a> {
-    /// Runs until nothing is left to send, or something else has moved the destination's position.
+    /// Runs until nothing is left to send, the destination's settings change, or something else has moved its position.
     pub async fn run(
         dispatcher: &'a Dispatcher,
         destination: &'a Arc<Destination>,
         sale: &'a SaleHandle,
         from: &Position,
+        is_outdated: impl Fn() -> bool + Send,
     ) -> anyhow::Result<()> {
         let read = sale.read(|sale| (sale.trials(), sale.level(), sale.ticket_secret().is_some()));
         let (trials, level, has_secret) = read.await?;
@@ -85,9 +86,11 @@ impl<'a> Session<'a> {
             is_behind: false,
         };
         while let Some(source) = session.refill().await? {
-            session.send(&source).await?;
+            // Attempts in flight finish first, or the next session would repeat them.
+            let is_ending = is_outdated();
+            session.send(&source, is_ending).await?;
             session.record_progress().await?;
-            if session.queue.is_empty() {
+            if session.queue.is_empty() || (is_ending && session.attempts.is_empty()) {
                 break;
             }
         }
@@ -172,11 +175,13 @@ impl<'a> Session<'a> {
     }
 
     /// Keeps the connections busy until it is time to record. Attempts in flight continue afterwards.
-    async fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<()> {
+    async fn send(&mut self, source: &Arc<Source>, is_ending: bool) -> anyhow::Result<()> {
         let until = Instant::now() + RECORD_EVERY;
         loop {
-            self.start_attempts(source);
-            if self.is_behind && self.queue.is_starved(self.now_ms()) {
+            if !is_ending {
+                self.start_attempts(source);
+            }
+            if !is_ending && self.is_behind && self.queue.is_starved(self.now_ms()) {
                 return Ok(());
             }
             let Ok(Some(joined)) = timeout_at(until, self.attempts.join_next()).await else {

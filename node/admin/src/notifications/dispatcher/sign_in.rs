@@ -41,9 +41,8 @@ impl Default for SignIns {
 impl Notifications for Dispatcher {
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
         let destination = self
-            .destinations
-            .get(self.default_email(&email.organiser, NO_SERVER));
-        let destination = Arc::clone(destination.ok_or(NotQueued::NoServer)?);
+            .sign_in_destination(&email.organiser)
+            .ok_or(NotQueued::NoServer)?;
         let map = self
             .place
             .upgrade()

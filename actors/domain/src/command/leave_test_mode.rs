@@ -1,0 +1,83 @@
+//! `LeaveTestMode`: the sale becomes real, and keeps only its settings. Test orders, holds, payments, vouchers, visitors
+//! and personal data go in the same step. Tickets get a new secret, so that test codes no longer verify.
+
+use super::service::{Served, served};
+use super::{Command, Request};
+use crate::after_sale::EventStatus;
+use crate::change::{Change, Fact};
+use crate::rejection::{Phase, Rejection};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn leave_test_mode(
+        &mut self,
+        request: &Request<'_>,
+        secret: [u8; 32],
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        if !self.rules().test_mode {
+            return Err(Rejection::OnlyInTestMode);
+        }
+        if self.desk().fate == EventStatus::Cancelled {
+            return Err(Rejection::EventCancelled);
+        }
+        self.check_no_import()?;
+
+        self.changing = true;
+        self.release_all_holds(request, changes);
+        self.orders.end_test_payments(self.hash_seed);
+        self.phase = Phase::Open;
+        let reset = self.reopen_sale(changes);
+        assert!(reset.is_ok(), "an open sale in test mode can be reset");
+        for number in 0..self.vault.taken() {
+            self.vault.remove(number);
+        }
+        if self.has_used_room() {
+            self.room = None;
+            self.after_sale.desk.room_options = Default::default();
+        }
+        self.ticket_codes.secret = Some(secret);
+        let mut rules = self.rules().clone();
+        rules.test_mode = false;
+        self.seating.set_rules(&rules);
+        self.emit(changes, Fact::RulesSet);
+        // A sales window that has begun would open an announced sale at once.
+        let has_begun = self
+            .sale_opens_ms()
+            .is_some_and(|at_ms| at_ms <= self.now_ms);
+        self.set_phase(
+            if has_begun {
+                Phase::Paused
+            } else {
+                Phase::Announced
+            },
+            changes,
+        );
+        served()
+    }
+
+    /// Returns whether the waiting room has had a visitor or reached its opening time.
+    pub fn has_used_room(&self) -> bool {
+        self.room()
+            .is_some_and(|room| room.census().joined > 0 || room.plan().open_at_ms <= self.now_ms)
+    }
+
+    fn release_all_holds(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
+        let holds = Vec::from_iter(
+            self.seating
+                .holds()
+                .map(|hold| (hold.id, hold.partner, hold.channel)),
+        );
+        for (hold, partner, channel) in holds {
+            let release = Request {
+                partner,
+                channel,
+                key: request.key,
+                hash: 0,
+                command: Command::ReleaseHold { hold },
+            };
+            let released = self.release_hold(&release, hold, changes);
+            assert!(released.is_ok(), "a partner can release its own hold");
+        }
+    }
+}

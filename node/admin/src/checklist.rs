@@ -1,0 +1,115 @@
+//! Collects what an event needs before it goes on sale, and its links in the shop.
+
+use std::sync::Arc;
+
+use onsale_api::checklist::Checklist;
+use onsale_api::operation::Answer;
+use onsale_engine::notifier::Notifications as _;
+use onsale_engine::profile::Profile;
+
+use crate::Admin;
+
+const PREVIEW_LIFETIME_MS: u64 = 7 * 86_400_000;
+
+/// How the node links to its shop.
+pub struct ShopLinks {
+    pub url: String,
+    pub is_public: bool,
+    /// The configured secret, if there is one.
+    pub secret: Option<Vec<u8>>,
+    /// Returns the path of a preview, given the secret, the event and the expiry.
+    pub preview_path: fn(Vec<u8>, u64, u64) -> String,
+}
+
+impl Admin {
+    pub fn link_to_shop(&self, links: ShopLinks) {
+        self.shop_links.get_or_init(|| links);
+    }
+
+    pub async fn checklist(&self, event_id: u64) -> Answer<Checklist> {
+        let read = self.report(event_id, |sale, _| {
+            (
+                sale.price_list(),
+                Arc::clone(sale.policy()),
+                !sale.desk().positions.is_empty(),
+            )
+        });
+        let (prices, policy, has_destination) = read.await?;
+        let (entry, shop) = (self.entry(event_id)?, self.shop_links.get());
+        let mut checklist = Checklist {
+            test_mode: entry.test_mode,
+            has_refund_rule: policy.returns.is_some(),
+            has_mail_server: self.sends_email(&entry.organiser),
+            sends_email: has_destination
+                && self
+                    .parts
+                    .courier
+                    .sends_email(&entry.organiser, &policy.destinations),
+            missing_legal: missing_legal(&Profile::of(&self.parts.cluster.map(), &entry.organiser)),
+            shop_url: shop.map(|shop| format!("{}/e/{event_id}", shop.url)),
+            shop_is_public: shop.is_some_and(|shop| shop.is_public),
+            ..Checklist::default()
+        };
+        checklist.warnings = self.entry_warnings(event_id).await?;
+        checklist.preview_url = self.preview_url(event_id).await;
+        if let Some((_, known)) = prices {
+            let (list, map) = (
+                &known.list,
+                self.seat_names(&self.replica(event_id)?).await?,
+            );
+            checklist.currency = Some(list.currency.clone());
+            checklist.is_free = list
+                .prices
+                .iter()
+                .flatten()
+                .flatten()
+                .all(|price| *price == 0);
+            let bands = map.categories.iter().zip(&list.prices);
+            let unpriced = bands.filter(|(_, prices)| prices.iter().all(Option::is_none));
+            checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
+        }
+        checklist.payment_providers = self.real_providers(checklist.currency.as_deref());
+        Ok(checklist)
+    }
+
+    fn real_providers(&self, currency: Option<&str>) -> Vec<String> {
+        let providers = &self.outside.providers;
+        let takes_it = |name: &&str| {
+            let account = providers.find(name).and_then(|provider| provider.real());
+            account.is_some_and(|account| {
+                currency.is_none_or(|currency| account.kind_for(currency).is_some())
+            })
+        };
+        providers
+            .names()
+            .into_iter()
+            .filter(takes_it)
+            .map(str::to_owned)
+            .collect()
+    }
+
+    async fn preview_url(&self, event_id: u64) -> Option<String> {
+        let is_draft = self.performance(event_id).ok()?.listing?.is_draft;
+        let shop = self.shop_links.get().filter(|_| is_draft)?;
+        let secret = match &shop.secret {
+            Some(secret) => secret.clone(),
+            None => crate::shop::secret(self.shop_master().await.ok()?.as_ref()).into_bytes(),
+        };
+        let path = (shop.preview_path)(secret, event_id, self.now_ms() + PREVIEW_LIFETIME_MS);
+        Some(format!("{}{path}", shop.url))
+    }
+}
+
+fn missing_legal(profile: &Profile) -> Vec<&'static str> {
+    let parts = [
+        ("address", profile.address.as_str()),
+        ("email", profile.email.as_str()),
+        ("terms", profile.text("", |text| &text.terms)),
+        ("privacy", profile.text("", |text| &text.privacy)),
+    ];
+    parts
+        .into_iter()
+        .filter(|(_, text)| text.is_empty())
+        .map(|(name, _)| name)
+        .collect()
+}

@@ -1,0 +1,153 @@
+//! The destinations for the mail servers in the cluster map. Each is opened at its first use, and again after a change.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use onsale_auth::breaker::{Breakers, Kind};
+use onsale_engine::routing::Router as _;
+use post::{Adapter, MailServer, Security};
+use proto::log::v1::{MailSecurity, PutMailServer};
+
+use super::destination::Destination;
+use super::{Dispatcher, NO_SERVER};
+
+/// The name by which every event knows its organiser's server. No configuration can use this name.
+pub(crate) const STORED_SERVER: &str = "console.email";
+const NOT_SET_UP: &str = "no mail server is set up. Add one under Settings in the console";
+
+/// By organiser.
+pub(super) type Opened = Mutex<BTreeMap<String, (PutMailServer, Arc<Destination>)>>;
+
+/// Names the account to which a password belongs. It cannot be decrypted for another, so it is never sent elsewhere.
+pub(crate) fn account(server: &PutMailServer) -> String {
+    let PutMailServer {
+        organiser,
+        host,
+        port,
+        security,
+        username,
+        ..
+    } = server;
+    format!("smtp\n{organiser}\n{host}\n{port}\n{security}\n{username}")
+}
+
+impl Dispatcher {
+    /// Returns the organiser's own server, or the shared one unless the configuration has one just for this organiser.
+    pub(crate) fn stored_server(&self, organiser: &str) -> Option<PutMailServer> {
+        let map = self.place.upgrade()?.map()?;
+        let is_configured = self.defaults.iter().any(|it| it.organiser == organiser);
+        let shared = map.mail_servers.get("").filter(|_| !is_configured);
+        map.mail_servers.get(organiser).or(shared).cloned()
+    }
+
+    pub(super) fn destination(
+        &self,
+        name: &str,
+        organiser: &str,
+    ) -> Result<Arc<Destination>, String> {
+        if name != STORED_SERVER {
+            let why = if name == NO_SERVER {
+                NOT_SET_UP
+            } else {
+                "the leader's configuration has no such destination"
+            };
+            return self
+                .destinations
+                .get(name)
+                .cloned()
+                .ok_or_else(|| why.to_owned());
+        }
+        let server = self.stored_server(organiser).ok_or(NOT_SET_UP)?;
+        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, destination)) = opened
+            .get(&server.organiser)
+            .filter(|(known, _)| *known == server)
+        {
+            return Ok(Arc::clone(destination));
+        }
+        opened.retain(|owner, (known, _)| self.stored_server(owner).as_ref() == Some(&*known));
+        // A breaker of its own, because neither other organisers nor corrected settings share its failures.
+        let breaker = Breakers::default().of(Kind::Post, STORED_SERVER);
+        let destination = Arc::new(Destination::new(
+            self.open_server(&server)?,
+            breaker,
+            self.metrics.clone(),
+        ));
+        opened.insert(server.organiser.clone(), (server, Arc::clone(&destination)));
+        Ok(destination)
+    }
+
+    /// A buyer's sign-in link opens their orders with every organiser, so no competitor's own server may carry it.
+    pub(super) fn sign_in_destination(&self, organiser: &str) -> Option<Arc<Destination>> {
+        let map = self.place.upgrade()?.map()?;
+        let is_own = map
+            .mail_servers
+            .get(organiser)
+            .is_some_and(|server| !server.is_trusted);
+        let has_others = || {
+            map.sales
+                .values()
+                .any(|sale| !sale.test_mode && sale.organiser != organiser)
+        };
+        let owner = if is_own && has_others() {
+            ""
+        } else {
+            organiser
+        };
+        let name = match self.stored_server(owner) {
+            Some(_) => STORED_SERVER,
+            None => self.configured_email(organiser, NO_SERVER),
+        };
+        self.destination(name, owner).ok()
+    }
+
+    pub(crate) fn staff_adapter(
+        &self,
+        organiser: &str,
+        is_privileged: bool,
+    ) -> Result<Arc<dyn Adapter>, String> {
+        let stored = self
+            .stored_server(organiser)
+            .filter(|server| server.is_trusted || !is_privileged);
+        match stored {
+            Some(server) => Ok(self.open_server(&server)?.1),
+            None => self
+                .adapter(self.configured_email(organiser, NO_SERVER))
+                .ok_or_else(|| NOT_SET_UP.to_owned()),
+        }
+    }
+
+    /// Checks a server's settings, and connects to nothing.
+    pub(crate) fn open_server(&self, server: &PutMailServer) -> Result<post::Destination, String> {
+        let password = self
+            .password(server)
+            .ok_or("password: cannot be decrypted with this node's master key. Enter it again")?;
+        let security = match server.security() {
+            MailSecurity::Unspecified | MailSecurity::Starttls => Security::StartTls,
+            MailSecurity::Tls => Security::Tls,
+            MailSecurity::Plain => Security::Plain,
+        };
+        let mut allow_private = self.allow_private.clone();
+        // This is how an operator names a relay in the node's own network.
+        if server.is_trusted && security == Security::Plain {
+            allow_private.push(server.host.clone());
+        }
+        let settings = MailServer {
+            host: &server.host,
+            port: server.port as u16,
+            security,
+            username: &server.username,
+            password: &password,
+            sender: &server.sender,
+        };
+        settings.open(STORED_SERVER, &allow_private)
+    }
+
+    fn password(&self, server: &PutMailServer) -> Option<String> {
+        if server.encrypted_password.is_empty() {
+            return Some(String::new());
+        }
+        let master = self.place.upgrade()?.master_file().open().ok()?;
+        master.decrypt_secret(&account(server), &server.encrypted_password)
+    }
+}

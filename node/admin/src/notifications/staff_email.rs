@@ -1,0 +1,122 @@
+//! Emails to staff, such as invitations. They are sent at once and never stored.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::secret::random;
+use onsale_engine::notifier::Notifications as _;
+use onsale_engine::profile::Profile;
+use post::{About, Adapter, Details, Letter, Notice, Organiser, Undelivered};
+
+use crate::Admin;
+
+const WAIT_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Default)]
+pub struct StaffEmail {
+    /// The recipient's organiser, which chooses the server and the sender's name.
+    pub organiser: String,
+    pub to: String,
+    pub name: String,
+    pub language: String,
+    /// A table of the language files, with `title`, `text`, and `button` if there is a link.
+    pub occasion: &'static str,
+    /// The values of the placeholders in `text`.
+    pub values: Vec<(&'static str, String)>,
+    pub link: String,
+    /// The link gives more rights than an organiser has, so it must not pass through an organiser's server.
+    pub is_privileged: bool,
+}
+
+impl Admin {
+    /// Returns whether a mail server is set up for an organiser.
+    pub fn sends_email(&self, organiser: &str) -> bool {
+        self.parts.courier.sends_email(organiser, &[])
+    }
+
+    /// Makes one attempt.
+    pub async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
+        let adapter = self
+            .parts
+            .courier
+            .staff_adapter(&email.organiser, email.is_privileged);
+        let adapter = adapter.map_err(|why| Problem::new(Reason::Conflict, why))?;
+        self.send_through(adapter, email).await
+    }
+
+    pub(crate) async fn send_through(
+        &self,
+        adapter: Arc<dyn Adapter>,
+        email: StaffEmail,
+    ) -> Result<(), Problem> {
+        // An organiser whose server is slow delays only its own emails, and occupies one thread.
+        let turn =
+            tokio::time::timeout(WAIT_MAX, self.staff_emails.lock(email.organiser.clone())).await;
+        let turn = turn.map_err(|_| {
+            Problem::new(
+                Reason::Busy,
+                "another email is still being sent. Try again in a moment",
+            )
+        })?;
+        let message = self.staff_message(email)?;
+        let sending = tokio::task::spawn_blocking(move || {
+            let _turn = turn;
+            adapter.deliver(&message)
+        });
+        match sending
+            .await
+            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?
+        {
+            Ok(_) => Ok(()),
+            Err(
+                Undelivered::Refused(why)
+                | Undelivered::Deferred { why, .. }
+                | Undelivered::Later { why, .. },
+            ) => Err(Problem::new(
+                Reason::Conflict,
+                format!("cannot send the email: {why}"),
+            )),
+        }
+    }
+
+    fn staff_message(&self, email: StaffEmail) -> Result<Letter, Problem> {
+        let to = email.to.trim().to_owned();
+        units::email::to_ascii(&to).map_err(|why| {
+            Problem::bad_request(format!("to: is not a valid email address, because {why}"))
+        })?;
+        let id =
+            random::<16>().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let profile = Profile::of(&self.parts.cluster.map(), &email.organiser);
+        let details = Details {
+            languages: self.parts.courier.stationery().languages.clone(),
+            link: email.link,
+            organiser: Organiser {
+                name: profile.name,
+                address: profile.address,
+                email: profile.email,
+                ..Organiser::default()
+            },
+            ..Details::default()
+        };
+        Ok(Letter {
+            id: format!("staff-{}", hex::encode(id)),
+            kind: format!("onsale.staff.{}", email.occasion),
+            source: format!("/v1/nodes/{}", self.parts.cluster.node_id()),
+            at_ms: self.now_ms(),
+            notice: Some(Notice {
+                to,
+                name: email.name,
+                language: email.language,
+                event: String::new(),
+                order: String::new(),
+                about: About::Staff {
+                    occasion: email.occasion,
+                    values: email.values,
+                },
+                details,
+            }),
+            ..Letter::default()
+        })
+    }
+}

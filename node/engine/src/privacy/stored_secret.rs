@@ -1,0 +1,52 @@
+//! Encrypts a password that the cluster map keeps, with a key derived from the master key and a random salt.
+
+use onsale_auth::secret::random;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+
+use super::Master;
+
+const SALT_BYTES: usize = 32;
+
+impl Master {
+    /// Encrypts a secret. It can be decrypted only with the same `context`.
+    pub fn encrypt_secret(&self, context: &str, secret: &str) -> Option<Vec<u8>> {
+        let (salt, mut bytes) = (random::<SALT_BYTES>().ok()?, secret.as_bytes().to_vec());
+        let (key, nonce) = self.secret_key(&salt)?;
+        key.seal_in_place_append_tag(nonce, Aad::from(context), &mut bytes)
+            .ok()?;
+        Some([&salt[..], &bytes[..]].concat())
+    }
+
+    pub fn decrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<String> {
+        let (salt, bytes) = encrypted.split_first_chunk::<SALT_BYTES>()?;
+        let ((key, nonce), mut bytes) = (self.secret_key(salt)?, bytes.to_vec());
+        let secret = key
+            .open_in_place(nonce, Aad::from(context), &mut bytes)
+            .ok()?;
+        String::from_utf8(secret.to_vec()).ok()
+    }
+
+    /// Each key encrypts one message, so its nonce can be fixed.
+    fn secret_key(&self, salt: &[u8]) -> Option<(LessSafeKey, Nonce)> {
+        let key = UnboundKey::new(&AES_256_GCM, &self.derive("stored secret", salt)).ok()?;
+        Some((
+            LessSafeKey::new(key),
+            Nonce::assume_unique_for_key([0; NONCE_LEN]),
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secret_needs_its_master_key_and_context() {
+        let master = Master::new(&[1; 32]);
+        let encrypted = master.encrypt_secret("a", "密码").unwrap();
+        assert_ne!(encrypted, master.encrypt_secret("a", "密码").unwrap());
+        assert_eq!(master.decrypt_secret("a", &encrypted).unwrap(), "密码");
+        assert_eq!(master.decrypt_secret("b", &encrypted), None);
+        assert_eq!(Master::new(&[2; 32]).decrypt_secret("a", &encrypted), None);
+    }
+}

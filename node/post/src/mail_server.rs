@@ -1,0 +1,51 @@
+//! An SMTP server that was entered in a form instead of the node's configuration.
+
+use std::sync::Arc;
+
+use crate::guard::{Guard, Inside};
+use crate::smtp::{Mailbox, Security, Server, Smtp};
+use crate::{Carries, Destination, DestinationConfig};
+
+/// Providers of ordinary mailboxes allow few connections at once.
+const CONNECTIONS: usize = 3;
+
+pub struct MailServer<'a> {
+    pub host: &'a str,
+    pub port: u16,
+    pub security: Security,
+    pub username: &'a str,
+    pub password: &'a str,
+    pub sender: &'a str,
+}
+
+impl MailServer<'_> {
+    /// Checks the settings, and connects to nothing. An error begins with the field.
+    pub fn open(&self, name: &str, allow_private: &[String]) -> Result<Destination, String> {
+        let guard = Guard::new(self.host, self.port, &Inside::read(allow_private)?)
+            .map_err(|why| format!("host: {why}"))?;
+        if self.security == Security::Plain && !guard.is_named() {
+            return Err("security: only an operator can allow a server without encryption. Choose STARTTLS or TLS".into());
+        }
+        let from = Mailbox::read(self.sender)
+            .filter(|from| !from.needs_utf8())
+            .ok_or("sender: is not a valid email address, such as tickets@theatre.example")?;
+        let config = DestinationConfig {
+            name: name.into(),
+            carries: Carries::Mail,
+            to: format!("smtp://{}:{}", self.host, self.port),
+            user: self.username.into(),
+            secret: self.password.into(),
+            from: self.sender.into(),
+            connections: Some(CONNECTIONS),
+            ..DestinationConfig::default()
+        };
+        let server = Server {
+            security: self.security,
+            from,
+            guard,
+            token_guard: None,
+        };
+        let adapter = Smtp::open(&config, server)?;
+        Ok((config, Arc::new(adapter)))
+    }
+}

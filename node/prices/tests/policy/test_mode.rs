@@ -1,0 +1,95 @@
+//! Nothing that was bought in test mode becomes real.
+
+use domain::command::{Command, Service};
+use domain::price::Word;
+use domain::rejection::{Phase, Rejection};
+use domain::schedule::Schedule;
+use domain::{ChargeName, Payment};
+
+use super::shop::{Shop, charge};
+
+const POLICY: &str = "transfer = 'free'";
+const LEAVE: Service = Service::LeaveTestMode { secret: [2; 32] };
+
+#[test]
+fn test_orders_end_and_their_late_payments_are_refunded() {
+    let mut shop = Shop::new(POLICY);
+    shop.ask(Command::SetTicketSecret { secret: [1; 32] })
+        .unwrap();
+    let (paid, expired) = (shop.buy(1, ""), shop.begin(1, ""));
+    shop.now_ms += 3_600_000;
+    let awaited = shop.begin(1, "");
+    let test_rules = shop.sale.rules().clone();
+
+    shop.serve(LEAVE).unwrap();
+    assert_eq!(
+        (shop.sale.phase(), shop.sale.ticket_secret()),
+        (Phase::Announced, Some([2; 32]))
+    );
+    shop.ask(Command::OpenSale).unwrap();
+    for order in [paid, expired, awaited] {
+        shop.pay(order);
+        assert!(shop.sale.order(order).is_none());
+        assert_eq!(shop.owed(order), 11_000);
+    }
+    assert_eq!(shop.sale.counts().free, 1_200);
+
+    let real = shop.buy(1, "");
+    shop.ask(Command::SetRules(Box::new(test_rules))).unwrap();
+    assert_eq!(shop.serve(LEAVE), Err(Rejection::OnlyInTestMode));
+    assert_eq!(
+        shop.ask(Command::ReopenSale),
+        Err(Rejection::OnlyInTestMode)
+    );
+    assert!(shop.sale.order(real).is_some());
+}
+
+#[test]
+fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
+    let pay = |shop: &mut Shop| {
+        let provider = Word::new(Payment::TEST_PROVIDER).unwrap();
+        let (hold, order) = (shop.hold(0, 1, ""), domain::ids::OrderId(shop.fresh()));
+        shop.ask(Command::StartPayment {
+            hold,
+            order,
+            provider,
+        })?;
+        let (money, charge) = (
+            shop.sale.payment(order).unwrap().money,
+            Box::new(ChargeName {
+                provider,
+                ..*charge()
+            }),
+        );
+        shop.ask(Command::RecordCharge {
+            order,
+            charge,
+            money,
+            is_open: false,
+        })
+        .map(|()| order)
+    };
+    let mut shop = Shop::new(POLICY);
+    let order = pay(&mut shop).unwrap();
+    shop.serve(LEAVE).unwrap();
+    assert!(shop.sale.payment(order).is_none());
+    assert_eq!(shop.sale.books().postings_len(), 0);
+    shop.ask(Command::OpenSale).unwrap();
+    assert_eq!(pay(&mut shop), Err(Rejection::OnlyInTestMode));
+}
+
+#[test]
+fn sales_window_opens_the_real_sale_only_if_it_is_still_ahead() {
+    for (opens_in_ms, phase) in [(0, Phase::Paused), (1_000, Phase::Open)] {
+        let mut shop = Shop::new(POLICY);
+        let schedule = Schedule {
+            sale_opens_at_ms: Some(shop.now_ms + opens_in_ms),
+            ..Schedule::default()
+        };
+        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        shop.serve(LEAVE).unwrap();
+        shop.now_ms += 2_000;
+        shop.serve(Service::SetSchedule { schedule }).unwrap();
+        assert_eq!(shop.sale.phase(), phase);
+    }
+}
