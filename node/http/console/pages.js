@@ -31,6 +31,7 @@ export const PAGES = [
 /** @type {Route[]} The tabs of an event. */
 export const EVENT_PAGES = [
   { part: "", name: "now", right: "events:read", key: "n" },
+  { part: "checklist", name: "checklist", right: "events:manage" },
   { part: "sell", name: "sell", right: "counter:sell", key: "s" },
   { part: "orders", name: "orders", right: "orders:read", key: "l" },
   { part: "prices", name: "prices", right: "events:read", key: "p" },
@@ -38,5 +39,6 @@ export const EVENT_PAGES = [
   { part: "gate", name: "gate", right: "tickets:check", key: "t" },
   { part: "reports", name: "reports", right: "money:read", key: "r" },
   { part: "emails", name: "emails", right: "personal:read", key: "m" },
+  { part: "imports", name: "imports", right: "events:manage" },
   { part: "details", name: "details", right: "events:read", key: "d" },
 ];

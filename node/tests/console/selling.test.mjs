@@ -125,25 +125,24 @@ test("a double click, a lost answer and a reload each make one order", async (t)
 
 test("a browser in Shanghai makes and shows an event by Berlin's clocks", async (t) => {
   const page = await tab(t, { timezoneId: "Asia/Shanghai" });
-  await go(page, "#/");
-  await press(page, /Simple layout/);
+  await go(page, "#/new");
+  await page.getByLabel(/^Organiser/).fill("Opera");
+  await page.getByLabel("Sell real tickets").check();
+  await page.getByLabel("Standing or unreserved").check();
   await page.getByLabel("Event name").fill("Lesung");
   await page.getByLabel("Venue time zone").selectOption("Europe/Berlin");
-  await page.getByLabel("Ticket price").fill("12.5");
-  await page.getByLabel("Start").fill("2099-03-29T02:30");
+  await page.getByLabel(/^Capacity/).fill("240");
+  await page.getByLabel("Date and time").fill("2099-03-29T02:30");
   await press(page, "Create event");
   await page.getByText("2099-03-29 02:30 does not exist in Europe/Berlin").waitFor();
   await picture(page, "create");
-  await page.getByLabel("Start").fill("2099-07-01T19:30");
+  await page.getByLabel("Date and time").fill("2099-07-01T19:30");
   await press(page, "Create event");
   const start = page.locator(".heading time");
   assert.match(await start.innerText(), /1 Jul 2099.* 19:30 CEST/);
   assert.match(await start.getAttribute("title"), /2 Jul 2099.* 0?1:30/);
   const event = await summary(idOf(page));
   assert.deepEqual([event.starts_at, event.seats.total], ["2099-07-01T17:30:00Z", 240]);
-  await press(page, "Put on sale");
-  await page.getByText("On sale", { exact: true }).waitFor();
-  assert.equal((await rig.node.sell(event.event_id, 2)).price.total, 2500);
 });
 
 test("an organiser blocks seats, publishes texts, and copies the event with all of it", async (t) => {

@@ -7,6 +7,7 @@ import { copy, organiserField, zoneField } from "../create.js";
 import { bar, button, card, check, field, h, input, link, quiet } from "../dom.js";
 import { icon } from "../icons.js";
 import { uploadPicture } from "../picture.js";
+import { leaveTestMode } from "../setup/test-mode.js";
 import { table } from "../table.js";
 import { clockAt, dated, detail, language, momentOf, money, number, t } from "../text.js";
 
@@ -164,6 +165,7 @@ async function fateCard(page) {
   const remove = () => ask(t("fate.delete"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))], (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
   return panel({ title: t("details.manage"), icon: "calendar" }, fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
     bar(may("events:manage") && button([icon("copy"), t("copy")], () => copy(page)),
+      may("events:manage") && fate !== "cancelled" && event.test_mode && action([icon("flask"), t("testMode.leave")], () => leaveTestMode(page)),
       may("events:manage") && fate !== "cancelled" && event.orders > 0 && button([icon("clock"), t("fate.postpone")], postpone),
       may("money:refund") && fate !== "cancelled" && action([icon("close"), t("fate.cancel")], cancel, "bad"),
       may("events:manage") && event.orders === 0 && button([icon("trash"), t("fate.delete")],

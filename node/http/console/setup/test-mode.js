@@ -1,0 +1,25 @@
+// The dialog in which performances leave test mode.
+
+import { get } from "../api.js";
+import { ask, submit } from "../ask.js";
+import { callout } from "../components.js";
+import { h, quiet } from "../dom.js";
+import { dated, t } from "../text.js";
+import { changeAll, ofPage, ofSeries, pathOf } from "./performances.js";
+
+/** @param {Page} page @param {import("./performances.js").Performance[]} performances */
+export async function leaveTestMode(page, performances = [ofPage(page)]) {
+  const [{ name, starts_at, series_id }] = performances;
+  // The organiser has probably just bought tickets in another tab.
+  /** @type {typeof performances} */
+  const current = series_id ? await ofSeries(series_id, page.signal) : [await get(pathOf(performances[0]))];
+  const chosen = current.filter((one) => performances.some(({ event_id }) => event_id === one.event_id));
+  const count = chosen.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);
+  const fields = [
+    h("strong", {}, performances.length > 1 ? `${name} · ${t("dates.total", { count: performances.length })}` : dated(name, starts_at)),
+    callout("warn", count > 0 && h("p", {}, h("strong", {}, t("testMode.tickets", { count }))), h("p", {}, t("testMode.deleted"))),
+    h("p", {}, t("testMode.kept")),
+    quiet(t("testMode.final")),
+  ];
+  ask(t("testMode.leave"), fields, () => changeAll(page, performances, { leave_test_mode: true }), submit(t("testMode.confirm"), "danger"));
+}
