@@ -26,6 +26,19 @@ pub struct Schedule {
 
 stored!(Schedule: starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms moves refund_until_ms);
 
+impl Schedule {
+    /// Returns what `Sale::sale_closes_ms` would under this schedule and a policy.
+    pub fn sale_closes_ms(&self, policy: &Policy) -> Option<u64> {
+        let timetable = Timetable::of(policy);
+        let ends_ms = timetable.event_ends_ms(self.starts_at_ms, self.ends_at_ms);
+        timetable
+            .gates_close_ms()
+            .into_iter()
+            .chain(self.sale_closes_at_ms.or(ends_ms))
+            .min()
+    }
+}
+
 /// The slots and entry rules of a policy by section. It is derived, and in no snapshot.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timetable {

@@ -24,9 +24,20 @@ impl Admin {
         file: &[u8],
     ) -> Answer<responses::Applied> {
         let source = price_list::text(file)?;
-        must_be_original(&source)?;
         self.leading_replica(event_id)?;
         let _turn = self.editing.lock(event_id).await;
+        self.put_prices(by, event_id, key, source).await
+    }
+
+    /// Sets a price list. The caller holds the event's lock.
+    pub(crate) async fn put_prices(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        source: String,
+    ) -> Answer<responses::Applied> {
+        must_be_original(&source)?;
         let list = self
             .fit(
                 event_id,

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use domain::ids::ChannelId;
 use domain::price::{
-    Basket, List, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX, TicketChoice,
-    Unpriced, Word,
+    Basket, List, Price, PurchaseOptions, Scratch, Skip, Spot, Step, Stock, TICKETS_MAX,
+    TicketChoice, Unpriced, Word,
 };
 use domain::sale::Sale;
 use schemars::JsonSchema;
@@ -184,6 +184,11 @@ impl PriceList {
 impl Preview {
     /// Prices the order. A sale contributes its add-ons, its added promo codes and the use of its rules so far.
     pub fn quote(&self, sale: Option<&Sale>) -> Result<Quote, NoPrice> {
+        Ok(self.price(sale)?.0)
+    }
+
+    /// Works like `quote`, and also returns the price as a sale would keep it, with its list.
+    pub fn price(&self, sale: Option<&Sale>) -> Result<(Quote, Price, &List), NoPrice> {
         let (list, channel) = (&self.list, self.channel);
         let basket = Basket {
             now_ms: self.now_ms,
@@ -226,14 +231,15 @@ impl Preview {
             let fees = line.ticket.map_or(&mut fees, |at| &mut tickets[at].fees);
             fees.push((line.fee.name.clone(), line.amount));
         }
-        Ok(Quote {
+        let quote = Quote {
             currency: list.currency.clone(),
             tickets,
             fees,
             skipped,
             tax: price.tax,
             total: price.total,
-        })
+        };
+        Ok((quote, price, list))
     }
 
     /// Says why tickets have no price, with the names that were asked for.

@@ -32,11 +32,12 @@ use crate::state::AppState;
 const LOG_TARGET: &str = "onsale::http::recording";
 
 /// Routes other than GET that only look, or whose every change is in a log entry.
-const QUIET: [&str; 13] = [
+const QUIET: [&str; 15] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
     "/v1/events/{event_id}/gate/redeem",
     "/v1/events/{event_id}/gate/scans",
+    "/v1/events/{event_id}/imports/check",
     "/v1/events/{event_id}/price-proposals",
     "/v1/events/{event_id}/prices/check",
     "/v1/events/{event_id}/prices/explain",
@@ -44,6 +45,7 @@ const QUIET: [&str; 13] = [
     "/v1/events/{event_id}/terms/preview",
     "/v1/events/{event_id}/tickets/check",
     "/v1/plans/convert",
+    "/v1/plans/seat-list",
     "/v1/prices/check",
     "/v1/prices/explain",
 ];

@@ -3,7 +3,7 @@
 use crate::after_sale::EventStatus;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::policy::{Policy, RefundTier, TransferPolicy};
-use crate::price::{WHOLE_PPM, part_of};
+use crate::price::{List, Price, WHOLE_PPM, part_of};
 use crate::rejection::Rejection;
 use crate::sale::{Priced, Sale};
 use crate::ticket::TicketNumber;
@@ -78,7 +78,10 @@ impl Sale {
             });
         }
         let with_fees = terms.refunds_fees;
-        terms.set_amounts(|dated| Some(refund_of(priced.as_ref()?, &dated.tier, with_fees)));
+        terms.set_amounts(|dated| {
+            let Priced { price, by } = priced.as_ref()?;
+            Some(dated.tier.refund_of(&by.list, price, with_fees))
+        });
         Ok(terms)
     }
 
@@ -226,23 +229,25 @@ impl BuyerTerms {
     }
 }
 
-/// Returns what a tier would refund for a whole new order at this price.
-fn refund_of(Priced { price, by }: &Priced, tier: &RefundTier, with_fees: bool) -> i64 {
-    let rounded = |part: i64, whole: i64| {
-        if part < whole {
-            by.list.chargeable(part)
+impl RefundTier {
+    /// Returns what this tier would refund for a whole new order at a price.
+    pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
+        let rounded = |part: i64, whole: i64| {
+            if part < whole {
+                list.chargeable(part)
+            } else {
+                whole
+            }
+        };
+        let tickets = list.gross(&list.taxed(price));
+        let fees = if with_fees {
+            price.total.saturating_sub(tickets)
         } else {
-            whole
-        }
-    };
-    let tickets = by.list.gross(&by.list.taxed(price));
-    let fees = if with_fees {
-        price.total.saturating_sub(tickets)
-    } else {
-        0
-    };
-    let kept = tier.fee.saturating_mul(price.tickets.len() as i64);
-    let share = part_of(tickets, tier.share_ppm.into(), WHOLE_PPM.into());
-    let for_tickets = rounded(share.saturating_sub(kept).max(0), tickets);
-    rounded(for_tickets.saturating_add(fees), price.total)
+            0
+        };
+        let kept = self.fee.saturating_mul(price.tickets.len() as i64);
+        let share = part_of(tickets, self.share_ppm.into(), WHOLE_PPM.into());
+        let for_tickets = rounded(share.saturating_sub(kept).max(0), tickets);
+        rounded(for_tickets.saturating_add(fees), price.total)
+    }
 }

@@ -1,0 +1,375 @@
+//! Applies edits to an event's saved terms, and validates the result with the readers that saving uses.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use domain::policy::Policy;
+use domain::promo_codes::Target;
+use prices::policy::Known;
+use prices::{Currency, Faults, PriceList};
+use proto::channel::v1::SeatMap;
+use proto::log::v1::SaleDetails;
+use serde_json::{Value, json};
+use toml::de::DeTable;
+
+use super::merge::Merge;
+use super::rewrite::{keep_comments, rewrite};
+use super::values::{Notation, clock};
+use super::{
+    ChangeTerms, FileEdit, OnConflict, SalesWindow, Terms, TermsConflict, TermsError, TermsFile,
+};
+use crate::performance::{self, Details};
+use crate::problem::{Problem, Reason};
+use crate::time_zone::Zone;
+use crate::{price_list, timestamp};
+
+const ERRORS_MAX: usize = 50;
+
+/// An event's saved terms, and all that their validation needs.
+#[derive(Default)]
+pub struct Saved {
+    /// The price list's text, which is empty if there is none.
+    pub prices: String,
+    pub policy: Arc<Policy>,
+    pub map: Arc<SeatMap>,
+    pub zone: Zone,
+    /// 0 if the event has no date.
+    pub starts_at_ms: i64,
+    pub details: SaleDetails,
+    /// The names that a policy may use, apart from those of the price list.
+    pub known: Known,
+    /// The rules and ticket types that have generated or imported codes.
+    pub code_targets: Vec<Target>,
+    pub is_cancelled: bool,
+    /// Whether new price lists get the corrected arithmetic.
+    pub is_corrected: bool,
+    pub shop_channel: u16,
+}
+
+/// The terms that saving would give an event.
+#[derive(Default)]
+pub struct Draft {
+    pub prices: TermsFile,
+    pub policy: TermsFile,
+    pub sets_prices: bool,
+    pub sets_policy: bool,
+    /// The ends of the sales window that change.
+    pub window: Details,
+    pub errors: Vec<TermsError>,
+    pub conflicts: Vec<TermsConflict>,
+    pub(super) list: Option<PriceList>,
+    pub(super) rules: Arc<Policy>,
+    pub(super) details: SaleDetails,
+}
+
+impl Saved {
+    pub fn terms(&self) -> Terms {
+        let (mut notation, in_use) = (self.notation(), price_list::categories_in_use(&self.map));
+        let categories = self.map.categories.iter().map(|it| &it.name);
+        let (sections, mut seen) = (self.map.sections.iter().map(|it| &it.name), BTreeSet::new());
+        Terms {
+            prices: file(self.prices.clone(), &mut notation),
+            policy: file(self.policy.source.clone(), &mut notation),
+            window: self.window(),
+            categories: categories
+                .filter(|name| in_use.contains(name.as_str()))
+                .cloned()
+                .collect(),
+            sections: sections
+                .filter(|name| seen.insert(*name))
+                .cloned()
+                .collect(),
+            shop_channel: self.shop_channel,
+        }
+    }
+
+    pub fn draft(&self, change: &ChangeTerms) -> Result<Draft, Problem> {
+        let written_for = change.written_for.as_deref();
+        let from_ms = written_for
+            .map(|text| performance::read(&self.zone, "written_for", text))
+            .transpose()?;
+        let mut editor = Editor {
+            saved: self,
+            notation: self.notation(),
+            merge: Merge {
+                on_conflict: change.on_conflict.unwrap_or_default(),
+                conflicts: Vec::new(),
+            },
+            from_ms: from_ms.filter(|from_ms| ![0, *from_ms].contains(&self.starts_at_ms)),
+            has_fixed_sale_dates: change.fixed_sale_dates,
+            draft: Draft::default(),
+        };
+        editor.prices(change.prices.as_ref())?;
+        editor.policy(change.policy.as_ref())?;
+        editor.window(change);
+        editor.draft.conflicts = editor.merge.conflicts;
+        Ok(editor.draft)
+    }
+
+    fn notation(&self) -> Notation<'_> {
+        let categories = self.map.categories.iter().map(|it| it.name.clone());
+        Notation::new(
+            &self.zone,
+            categories.collect(),
+            self.known.sections.clone(),
+        )
+    }
+
+    fn window(&self) -> SalesWindow {
+        let show = |at_ms: i64| (at_ms != 0).then(|| clock(&self.zone, at_ms));
+        SalesWindow {
+            sale_opens_at: show(self.details.sale_opens_at_ms),
+            sale_closes_at: show(self.details.sale_closes_at_ms),
+        }
+    }
+}
+
+impl Draft {
+    /// Refuses a draft that has a conflict or an error.
+    pub fn check(&self) -> Result<(), Problem> {
+        if let Some(conflict) = self.conflicts.first() {
+            let why = "a setting that you edited has changed since you read it. Review the saved value, and save again";
+            return Err(
+                Problem::new(Reason::Conflict, why).with("setting", conflict.path.join("."))
+            );
+        }
+        match self.errors.first() {
+            Some(error) => Err(Problem::bad_request(format!(
+                "{}: {}",
+                error.path.join("."),
+                error.message
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+fn file(text: String, notation: &mut Notation<'_>) -> TermsFile {
+    TermsFile {
+        values: notation.read(&text),
+        text,
+    }
+}
+
+struct Editor<'a> {
+    saved: &'a Saved,
+    notation: Notation<'a>,
+    merge: Merge,
+    /// The start for which the edits' times are written, if it is not this event's.
+    from_ms: Option<i64>,
+    has_fixed_sale_dates: bool,
+    draft: Draft,
+}
+
+impl Editor<'_> {
+    fn prices(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
+        let saved = self.saved;
+        let text = self.edited("prices", &saved.prices, edit)?;
+        self.draft.prices = file(text.clone(), &mut self.notation);
+        self.draft.sets_prices = text != saved.prices;
+        if !self.draft.sets_prices {
+            self.draft.list = price_list::read_stored(&text).ok();
+            return Ok(());
+        }
+        match PriceList::read(&text, timestamp::read) {
+            Err(faults) => self.report("prices", &text, faults),
+            Ok(list) => {
+                if let Err(problem) = price_list::for_event(&list, &saved.map, saved.starts_at_ms) {
+                    self.error(&["prices", "prices"], problem.detail);
+                }
+                for target in saved
+                    .code_targets
+                    .iter()
+                    .filter(|it| it.who_in(&list.list).is_none())
+                {
+                    let why = format!(
+                        "{:?} has generated or imported promo codes. Withdraw them first",
+                        target.id
+                    );
+                    self.error(&["prices", "rule"], why);
+                }
+                self.draft.list = Some(list);
+            }
+        }
+        Ok(())
+    }
+
+    fn policy(&mut self, edit: Option<&FileEdit>) -> Result<(), Problem> {
+        let saved = self.saved;
+        let mut text = self.edited("policy", &saved.policy.source, edit)?;
+        let is_edited = text != saved.policy.source;
+        // An empty file cannot be saved, so one default is spelled out.
+        if is_edited && self.notation.read(&text) == json!({}) {
+            text.insert_str(0, "transfer = \"gift\"\n");
+        }
+        self.draft.policy = file(text.clone(), &mut self.notation);
+        self.draft.rules = Arc::clone(&saved.policy);
+        if !self.draft.errors.is_empty() || !(is_edited || self.draft.sets_prices) {
+            return Ok(());
+        }
+        let read = |list: Option<&PriceList>| {
+            let mut known = saved.known.clone();
+            if let Some(PriceList { list, .. }) = list {
+                known.currency = Currency::of(&list.currency);
+                known
+                    .types
+                    .extend(list.types.iter().map(|kind| kind.id.clone()));
+                known
+                    .rules
+                    .extend(list.limits.iter().map(|rule| rule.id.clone()));
+            }
+            prices::policy::read(&text, &known, timestamp::read)
+        };
+        let new = read(self.draft.list.as_ref());
+        // An unedited policy is left alone unless the new price list changes its meaning.
+        if !is_edited && new == read(price_list::read_stored(&saved.prices).ok().as_ref()) {
+            return Ok(());
+        }
+        match new {
+            Ok(policy) => (self.draft.rules, self.draft.sets_policy) = (Arc::new(policy), true),
+            Err(faults) => self.report("policy", &text, faults),
+        }
+        Ok(())
+    }
+
+    fn window(&mut self, change: &ChangeTerms) {
+        let saved = self.saved;
+        self.draft.details = saved.details.clone();
+        let Some(edit) = &change.window else { return };
+        let moved = |text: &Option<String>, moves: bool| {
+            let text = text.as_deref().filter(|text| !text.is_empty())?;
+            let at_ms = saved
+                .zone
+                .read(text)
+                .map(|at_ms| if moves { self.moved_ms(at_ms) } else { at_ms });
+            Some(at_ms.map_or(text.to_owned(), |at_ms| clock(&saved.zone, at_ms)))
+        };
+        let [base, edited] = [&edit.base, &edit.values].map(|window| {
+            json!(SalesWindow {
+                sale_opens_at: moved(&window.sale_opens_at, !self.has_fixed_sale_dates),
+                sale_closes_at: moved(&window.sale_closes_at, true),
+            })
+        });
+        let old = json!(saved.window());
+        let new = self.merge.of(&["window"], [&base, &edited, &old]);
+        let changed = |key: &str| {
+            (new[key] != old[key]).then(|| new[key].as_str().unwrap_or_default().to_owned())
+        };
+        self.draft.window.sale_opens_at = changed("sale_opens_at");
+        self.draft.window.sale_closes_at = changed("sale_closes_at");
+        match self
+            .draft
+            .window
+            .change(None, saved.starts_at_ms, &saved.details, saved.zone.name())
+        {
+            Ok((_, details)) => self.draft.details = details,
+            Err(problem) => match problem.detail.split_once(": ") {
+                Some((key, why)) => self.error(
+                    &["window", key],
+                    why.replace("sale_closes_at", "closing time"),
+                ),
+                None => self.error(&["window"], problem.detail.clone()),
+            },
+        }
+    }
+
+    /// Returns a file with both the edit and whatever else was saved since its base.
+    fn edited(
+        &mut self,
+        part: &str,
+        saved: &str,
+        edit: Option<&FileEdit>,
+    ) -> Result<String, Problem> {
+        let Some(edit) = edit else {
+            return Ok(saved.to_owned());
+        };
+        let typed = edit
+            .text
+            .as_ref()
+            .unwrap_or(&edit.base)
+            .trim_start_matches('\u{feff}');
+        if typed.len().max(edit.base.len()) > prices::BYTES_MAX {
+            return Err(Problem::bad_request(format!(
+                "{part}: a file can be at most {} bytes",
+                prices::BYTES_MAX
+            )));
+        }
+        let text = match &edit.values {
+            Some(values) => rewrite(typed, &Value::Object(values.clone()), &mut self.notation),
+            None => typed.to_owned(),
+        };
+        let (base, text) = (self.moved(&edit.base), self.moved(&text));
+        let is_first_list = part == "prices" && saved.is_empty();
+        if base == saved || is_first_list || self.merge.on_conflict == OnConflict::Replace {
+            return Ok(text);
+        }
+        let values = [base.as_str(), text.as_str(), saved].map(|text| self.notation.read(text));
+        if values[1].is_null() {
+            return Ok(text);
+        }
+        let merged = self.merge.of(&[part], values.each_ref());
+        if typed == edit.base {
+            return Ok(rewrite(saved, &merged, &mut self.notation));
+        }
+        Ok(keep_comments(
+            rewrite(&text, &merged, &mut self.notation),
+            saved,
+            &base,
+        ))
+    }
+
+    fn moved(&self, text: &str) -> String {
+        let shifted = |at_ms| self.saved.zone.local(self.moved_ms(at_ms)).to_string();
+        match self.from_ms {
+            None => text.to_owned(),
+            Some(_) if self.has_fixed_sale_dates => {
+                prices::policy::shift(text, timestamp::read, shifted)
+            }
+            Some(_) => prices::dates::shift(text, timestamp::read, shifted),
+        }
+    }
+
+    fn moved_ms(&self, at_ms: i64) -> i64 {
+        self.from_ms.map_or(at_ms, |from_ms| {
+            self.saved
+                .zone
+                .shift(at_ms, from_ms, self.saved.starts_at_ms)
+        })
+    }
+
+    fn error(&mut self, path: &[&str], message: String) {
+        let path = path.iter().map(|key| (*key).to_owned()).collect();
+        self.draft.errors.push(TermsError {
+            path,
+            line: None,
+            message,
+        });
+    }
+
+    /// Finds the setting at each fault's line and column.
+    fn report(&mut self, part: &str, text: &str, faults: Faults) {
+        let table = DeTable::parse(text).ok();
+        for fault in faults.0.into_iter().take(ERRORS_MAX) {
+            let line: usize = text
+                .split_inclusive('\n')
+                .take(fault.line - 1)
+                .map(str::len)
+                .sum();
+            let column: usize = text[line..]
+                .chars()
+                .take(fault.column - 1)
+                .map(char::len_utf8)
+                .sum();
+            let found = table
+                .as_ref()
+                .and_then(|table| self.notation.locate(&[], table.get_ref(), line + column));
+            let mut path = [vec![part.to_owned()], found.unwrap_or_default()].concat();
+            path.extend(fault.what.strip_suffix(" is missing").map(str::to_owned));
+            self.draft.errors.push(TermsError {
+                path,
+                line: Some(fault.line),
+                message: fault.what,
+            });
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! Tries an order under unsaved terms, with the code that prices, refunds and admits real ones.
+
+use std::sync::Arc;
+
+use domain::Sale;
+use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Scan};
+use domain::policy::{Policy, RefundTier};
+use domain::price::TICKETS_MAX;
+use domain::schedule::Schedule;
+use prices::{Ask, Asked, NoPrice, Preview, Quote};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Draft, Saved};
+use crate::price_preview::with_event;
+use crate::timestamp;
+
+const MINUTE_MS: u64 = 60_000;
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExampleOrder {
+    pub category: String,
+    /// The type of each ticket.
+    pub tickets: Vec<String>,
+    pub code: Option<String>,
+    /// Whether the order is placed at the counter, and not in the shop.
+    #[serde(default)]
+    pub counter: bool,
+    /// When it is placed. Defaults to now, or to the opening of the sale if that is later.
+    pub at: Option<String>,
+}
+
+/// What the buyer of the example order would pay and get. Amounts are in minor units.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[schemars(rename = "TermsExamples")]
+pub struct Examples {
+    pub quote: Option<Quote>,
+    /// Why the order cannot be placed.
+    pub refusal: Option<String>,
+    pub decimals: u8,
+    /// The refund for the whole order in each tier. It is empty if the order cannot be returned.
+    pub refunds: Vec<ExampleRefund>,
+    /// What a scanner says about the first ticket.
+    pub scans: Vec<ExampleScan>,
+    pub sale_opens_at: Option<String>,
+    /// The close of the sales window, or else the end of the event, or the end of entry if that is earlier.
+    pub sale_closes_at: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ExampleRefund {
+    /// Null if the tier lasts until the event ends.
+    pub until: Option<String>,
+    pub amount: i64,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct ExampleScan {
+    /// `arrives` with an unused ticket, `again` after entering, or `returns` after an exit scan.
+    pub visit: &'static str,
+    pub at: String,
+    /// The door to use, if the ticket is limited to some.
+    pub door: String,
+    /// `admitted`, `early`, `late`, `used`, `inside`, `pause`, `weekday` or `no_rule`.
+    pub result: &'static str,
+}
+
+/// An example that lacks only the price, which depends on what the sale has given away.
+pub struct Trial {
+    examples: Examples,
+    order: Option<Result<Preview, NoPrice>>,
+    policy: Arc<Policy>,
+    starts_ms: u64,
+}
+
+impl Draft {
+    /// Returns `None` if the draft has errors.
+    pub fn trial(&self, saved: &Saved, order: &ExampleOrder, now_ms: u64) -> Option<Trial> {
+        if !self.errors.is_empty() {
+            return None;
+        }
+        let set = |at_ms: i64| (at_ms > 0).then_some(at_ms as u64);
+        let schedule = Schedule {
+            starts_at_ms: set(saved.starts_at_ms),
+            ends_at_ms: set(self.details.ends_at_ms),
+            sale_opens_at_ms: set(self.details.sale_opens_at_ms),
+            sale_closes_at_ms: set(self.details.sale_closes_at_ms),
+            ..Schedule::default()
+        };
+        let section = section_of(saved, &order.category);
+        let slot = self
+            .rules
+            .inventory
+            .slots
+            .iter()
+            .find(|slot| Some(slot.section) == section);
+        let starts_ms = slot
+            .map(|slot| slot.starts_ms)
+            .or(schedule.starts_at_ms)
+            .unwrap_or(now_ms);
+        let tickets = order
+            .tickets
+            .iter()
+            .take(TICKETS_MAX + 1)
+            .map(|kind| Asked {
+                category: &order.category,
+                kind: Some(kind.as_str()),
+                section: section.map(|at| saved.map.sections[usize::from(at)].name.as_str()),
+            });
+        let placed_ms = order
+            .at
+            .as_deref()
+            .and_then(|at| saved.zone.read(at))
+            .and_then(set);
+        let ask = Ask {
+            tickets: tickets.collect(),
+            now_ms: placed_ms.unwrap_or(now_ms.max(schedule.sale_opens_at_ms.unwrap_or(0))),
+            channel: (!order.counter).then_some(saved.shop_channel),
+            codes: Vec::from_iter(order.code.clone()),
+            ..Ask::default()
+        };
+        let kind = prices::lower(order.tickets.first().map_or("", String::as_str));
+        let list = self.list.clone().filter(|_| !ask.tickets.is_empty());
+        Some(Trial {
+            examples: Examples {
+                decimals: list.as_ref().map_or(0, |it| it.list.decimals),
+                scans: scans(
+                    &self.rules.entry,
+                    Bearer {
+                        kind: &kind,
+                        section,
+                    },
+                    starts_ms,
+                ),
+                sale_opens_at: schedule.sale_opens_at_ms.map(show),
+                sale_closes_at: schedule.sale_closes_ms(&self.rules).map(show),
+                ..Examples::default()
+            },
+            order: list.map(|mut list| {
+                list.list.terms.set_corrected(saved.is_corrected);
+                with_event(&saved.map, saved.starts_at_ms, |event| {
+                    list.preview(&ask, Some(event))
+                })
+            }),
+            policy: Arc::clone(&self.rules),
+            starts_ms,
+        })
+    }
+}
+
+impl Trial {
+    pub fn finish(mut self, sale: Option<&Sale>) -> Examples {
+        if let Some(Err(NoPrice(why))) = self.order.take().map(|order| self.price(&order?, sale)) {
+            self.examples.refusal = Some(why);
+        }
+        self.examples
+    }
+
+    fn price(&mut self, order: &Preview, sale: Option<&Sale>) -> Result<(), NoPrice> {
+        let (quote, price, list) = order.price(sale)?;
+        let is_in_order = |kind: &String| {
+            quote
+                .tickets
+                .iter()
+                .any(|it| it.kind.eq_ignore_ascii_case(kind))
+        };
+        let (tiers, with_fees) = match &self.policy.returns {
+            None => (&[RefundTier::UNTIL_END][..], true),
+            Some(returns) if returns.never.iter().any(is_in_order) => (&[][..], false),
+            Some(returns) => (&returns.ladder[..], returns.with_fees),
+        };
+        let refunds = tiers.iter().map(|tier| ExampleRefund {
+            until: (*tier != RefundTier::UNTIL_END)
+                .then(|| show(self.starts_ms.saturating_sub(tier.before_ms))),
+            amount: tier.refund_of(list, &price, with_fees),
+        });
+        self.examples.refunds = refunds.collect();
+        self.examples.quote = Some(quote);
+        Ok(())
+    }
+}
+
+fn show(at_ms: u64) -> String {
+    timestamp::show(at_ms as i64)
+}
+
+/// Returns the first section that has places of a category.
+fn section_of(saved: &Saved, category: &str) -> Option<u16> {
+    let category = saved
+        .map
+        .categories
+        .iter()
+        .position(|it| it.name == category)? as u32;
+    let section = saved.map.sections.iter().position(|section| {
+        let mut seats = section.rows.iter().flat_map(|row| &row.seats);
+        seats.any(|seat| seat.category == category)
+            || section.rows.is_empty() && section.category == category
+    });
+    u16::try_from(section?).ok()
+}
+
+/// Scans a ticket early, on time and late, and then twice more after the punctual entry.
+fn scans(policy: &CheckInPolicy, ticket: Bearer<'_>, starts_ms: u64) -> Vec<ExampleScan> {
+    let scan = |at_ms, is_exit| Scan {
+        at_ms,
+        is_exit,
+        ..Scan::default()
+    };
+    let judge = |visit, at_ms, before: &[Scan]| {
+        let mut door = String::new();
+        let result = match policy.judge(ticket, before, &scan(at_ms, false)) {
+            Ok(()) => "admitted",
+            Err(Obstacle::Door { way }) => {
+                door = policy.ways[way].doors.join(", ");
+                "admitted"
+            }
+            Err(Obstacle::Early { .. }) => "early",
+            Err(Obstacle::Late { .. }) => "late",
+            Err(Obstacle::Used | Obstacle::UsedToday) => "used",
+            Err(Obstacle::Inside) => "inside",
+            Err(Obstacle::Pause { .. }) => "pause",
+            Err(Obstacle::Weekday { .. }) => "weekday",
+            Err(Obstacle::NoWay) => "no_rule",
+        };
+        ExampleScan {
+            visit,
+            at: show(at_ms),
+            door,
+            result,
+        }
+    };
+    let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
+    if let Err(Obstacle::Early { from_ms }) = policy.judge(ticket, &[], &scan(at_ms, false)) {
+        at_ms = from_ms;
+    }
+    let arrivals = [
+        at_ms.saturating_sub(105 * MINUTE_MS),
+        at_ms,
+        at_ms + 45 * MINUTE_MS,
+    ];
+    let mut scans = Vec::from(arrivals.map(|at_ms| judge("arrives", at_ms, &[])));
+    if scans[1].result == "admitted" {
+        let passages = [scan(at_ms, false), scan(at_ms + 75 * MINUTE_MS, true)];
+        scans.push(judge("again", at_ms + 5 * MINUTE_MS, &passages[..1]));
+        scans.push(judge("returns", at_ms + 90 * MINUTE_MS, &passages));
+    }
+    scans
+}

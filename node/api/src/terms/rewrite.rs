@@ -1,0 +1,255 @@
+//! Writes edited values into a file. Everything else keeps its place, spelling and comments.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Map, Value};
+use toml_edit::{Array, ArrayOfTables, Datetime, DocumentMut, InlineTable, Item};
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind;
+
+use super::values::{Notation, identity, is_list, is_time};
+
+/// New keys are written in this order, before any others.
+const ORDER: [&str; 12] = [
+    "id", "name", "kind", "currency", "rate", "type", "prices", "off", "before", "percent", "from",
+    "until",
+];
+/// A longer list is written afresh, because pairing its rows takes quadratic time.
+const PAIRED_MAX: usize = 200;
+const ORPHANS: &str = "# Comments on settings that were removed or changed:";
+
+/// Returns a text that reads as `values`. One that is not TOML stays as it is, for its reader to report.
+pub(super) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>) -> String {
+    let mut text = source.to_owned();
+    // The second round is for a price that applies to all ticket types, whose meaning changes with them.
+    for _ in 0..2 {
+        let old = notation.read(&text);
+        if old != *values
+            && let Ok(mut file) = text.parse::<DocumentMut>()
+        {
+            notation.update(file.as_item_mut(), &[], &old, values);
+            text = file.to_string();
+        }
+    }
+    if text == source {
+        return text;
+    }
+    let text = keep_comments(text, source, "");
+    if source.contains("\r\n") {
+        text.replace("\r\n", "\n").replace('\n', "\r\n")
+    } else {
+        text
+    }
+}
+
+/// Appends the comments of `source` that are neither in `text` nor in `except`.
+pub(super) fn keep_comments(text: String, source: &str, except: &str) -> String {
+    let known = BTreeSet::from_iter(comments(&text).chain(comments(except)));
+    let lost =
+        Vec::from_iter(comments(source).filter(|comment| !known.contains(comment))).join("\n");
+    if lost.is_empty() {
+        text
+    } else if text.contains(ORPHANS) {
+        format!("{}\n{lost}\n", text.trim_end())
+    } else {
+        format!("{}\n\n{ORPHANS}\n{lost}\n", text.trim_end())
+    }
+}
+
+fn comments(text: &str) -> impl Iterator<Item = &str> {
+    let tokens = Source::new(text)
+        .lex()
+        .filter(|token| token.kind() == TokenKind::Comment);
+    tokens.map(move |token| &text[token.span().start()..token.span().end()])
+}
+
+impl Notation<'_> {
+    fn update(&self, item: &mut Item, path: &[&str], old: &Value, new: &Value) {
+        let is_single = is_list(path) && !item.is_array() && !item.is_array_of_tables();
+        match (old, new) {
+            _ if old == new => {}
+            (Value::Object(old), Value::Object(new)) if item.is_table_like() => {
+                self.update_table(item, path, old, new)
+            }
+            (Value::Array(old), Value::Array(new))
+                if is_single && old.len() == 1 && new.len() == 1 =>
+            {
+                self.update(item, path, &old[0], &new[0]);
+            }
+            (Value::Array(old), Value::Array(new))
+                if !is_single && old.len().max(new.len()) <= PAIRED_MAX =>
+            {
+                self.update_list(item, path, old, new);
+            }
+            _ => {
+                let mut value = self.inline(path, new);
+                if let Some(old) = item.as_value() {
+                    *value.decor_mut() = old.decor().clone();
+                }
+                *item = Item::Value(value);
+            }
+        }
+    }
+
+    fn update_table(
+        &self,
+        item: &mut Item,
+        path: &[&str],
+        old: &Map<String, Value>,
+        new: &Map<String, Value>,
+    ) {
+        let is_inline = item.is_inline_table();
+        let Some(table) = item.as_table_like_mut() else {
+            return;
+        };
+        let mut written = BTreeMap::from_iter(
+            table
+                .iter()
+                .map(|(key, _)| (self.key(path, key), key.to_owned())),
+        );
+        for (key, value) in ordered(new) {
+            let inner = [path, &[key.as_str()]].concat();
+            if let Some(key_as_written) = written.remove(key)
+                && let Some(item) = table.get_mut(&key_as_written)
+            {
+                self.update(item, &inner, old.get(key).unwrap_or(&Value::Null), value);
+                continue;
+            }
+            let item = Item::Value(self.inline(&inner, value));
+            table.insert(
+                key,
+                if path.is_empty() && key != "tax" {
+                    with_headers(item)
+                } else {
+                    item
+                },
+            );
+        }
+        for key in written.values() {
+            table.remove(key);
+        }
+        if is_inline && !old.keys().eq(new.keys()) {
+            table.fmt();
+        }
+        // An empty table has a meaning, but would vanish in these two notations.
+        if table.is_empty() {
+            table.set_dotted(false);
+            if let Some(table) = item.as_table_mut() {
+                table.set_implicit(false);
+            }
+        }
+    }
+
+    fn update_list(&self, item: &mut Item, path: &[&str], old: &[Value], new: &[Value]) {
+        let rows = pairs(old, new).into_iter().zip(new).map(|(at, new)| {
+            let Some((at, mut row)) = at.and_then(|at| Some((at, item.get(at)?.clone()))) else {
+                return Item::Value(self.inline(path, new));
+            };
+            self.update(&mut row, path, &old[at], new);
+            row
+        });
+        let rows = Vec::from_iter(rows);
+        if let Some(array) = item.as_array_mut() {
+            let last = array
+                .iter()
+                .last()
+                .and_then(|value| value.decor().prefix()?.as_str());
+            let indent = last.and_then(|prefix| Some(prefix[prefix.rfind('\n')?..].to_owned()));
+            array.clear();
+            for mut value in rows.into_iter().filter_map(|row| row.into_value().ok()) {
+                if let Some(indent) = indent
+                    .as_deref()
+                    .filter(|_| value.decor().prefix().is_none())
+                {
+                    value.decor_mut().set_prefix(indent);
+                }
+                array.push_formatted(value);
+            }
+        } else if rows.iter().all(Item::is_table_like) {
+            let tables = rows.into_iter().filter_map(|row| row.into_table().ok());
+            *item = Item::ArrayOfTables(ArrayOfTables::from_iter(tables));
+        } else {
+            *item = Item::Value(self.inline(path, &Value::Array(new.to_vec())));
+        }
+    }
+
+    fn inline(&self, path: &[&str], value: &Value) -> toml_edit::Value {
+        match value {
+            Value::Object(tax) if path == ["tax"] && tax.keys().eq(["rate"]) => {
+                self.inline(&["tax", "rate"], &value["rate"])
+            }
+            Value::Object(table) => {
+                let mut inline = InlineTable::new();
+                for (key, value) in ordered(table) {
+                    inline.insert(
+                        key.as_str(),
+                        self.inline(&[path, &[key.as_str()]].concat(), value),
+                    );
+                }
+                inline.into()
+            }
+            Value::Array(items) => {
+                Array::from_iter(items.iter().map(|item| self.inline(path, item))).into()
+            }
+            Value::Bool(flag) => (*flag).into(),
+            Value::String(text) => self.scalar(path, text),
+            Value::Number(number) => self.scalar(path, &number.to_string()),
+            Value::Null => "".into(),
+        }
+    }
+
+    fn scalar(&self, path: &[&str], text: &str) -> toml_edit::Value {
+        if is_time(path)
+            && let Some(at_ms) = self.zone.read(text)
+            && let Ok(time) = self.zone.local(at_ms).to_string().parse::<Datetime>()
+        {
+            return time.into();
+        }
+        match text.parse::<i64>() {
+            Ok(number)
+                if number.to_string() == text && !matches!(path, [.., "id" | "name" | "codes"]) =>
+            {
+                number.into()
+            }
+            _ => text.into(),
+        }
+    }
+}
+
+/// Turns an inline table into `[table]`, and a list of them into `[[table]]`.
+fn with_headers(item: Item) -> Item {
+    match item.into_table() {
+        Ok(table) => Item::Table(table),
+        Err(item) => item
+            .into_array_of_tables()
+            .map_or_else(|item| item, Item::ArrayOfTables),
+    }
+}
+
+fn ordered(table: &Map<String, Value>) -> Vec<(&String, &Value)> {
+    let mut fields = Vec::from_iter(table.iter().filter(|(_, value)| !value.is_null()));
+    fields.sort_by_key(|(key, _)| {
+        ORDER
+            .iter()
+            .position(|known| *known == key.as_str())
+            .unwrap_or(ORDER.len())
+    });
+    fields
+}
+
+/// Returns the old row that each new one continues. Rows that changed their order count as new.
+fn pairs(old: &[Value], new: &[Value]) -> Vec<Option<usize>> {
+    let is_same = |one: &Value, other: &Value| {
+        one == other || identity(one).is_some() && identity(one) == identity(other)
+    };
+    let mut next = 0;
+    let pairs = new.iter().map(|row| {
+        let same = (next..old.len()).find(|at| is_same(&old[*at], row));
+        let is_edited =
+            |old: &Value| old["id"].is_null() && !new.iter().any(|row| is_same(old, row));
+        let at = same.or_else(|| old.get(next).is_some_and(is_edited).then_some(next))?;
+        next = at + 1;
+        Some(at)
+    });
+    pairs.collect()
+}

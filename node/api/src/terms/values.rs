@@ -1,0 +1,189 @@
+//! Reads a price list or policy as JSON in one notation, however its author wrote it.
+
+use domain::price::TYPES_MAX;
+use serde_json::{Map, Value, json};
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+use units::text::Names;
+
+use crate::time_zone::Zone;
+
+/// The longest price that is repeated for each ticket type. No valid one is longer.
+const PRICE_BYTES_MAX: usize = 100;
+
+/// The names and the time zone with which an event's files are read. A path is a value's keys, without positions.
+pub(super) struct Notation<'a> {
+    pub zone: &'a Zone,
+    categories: Spellings,
+    sections: Spellings,
+    types: Spellings,
+}
+
+struct Spellings(Names, Vec<String>);
+
+impl Spellings {
+    fn new(names: Vec<String>) -> Spellings {
+        Spellings(Names::new(&names), names)
+    }
+
+    fn of(&self, typed: &str) -> String {
+        self.0
+            .find(typed)
+            .map_or(typed, |at| &self.1[at])
+            .to_owned()
+    }
+}
+
+impl<'a> Notation<'a> {
+    pub fn new(zone: &'a Zone, categories: Vec<String>, sections: Vec<String>) -> Notation<'a> {
+        Notation {
+            zone,
+            categories: Spellings::new(categories),
+            sections: Spellings::new(sections),
+            types: Spellings::new(Vec::new()),
+        }
+    }
+
+    /// Returns null if the text is not TOML. The ticket types of a price list also apply to the policies read after it.
+    pub fn read(&mut self, text: &str) -> Value {
+        let Ok(file) = DeTable::parse(text) else {
+            return Value::Null;
+        };
+        let mut keys = file.get_ref().iter();
+        if let Some((_, types)) = keys.find(|(key, _)| key.get_ref().eq_ignore_ascii_case("type")) {
+            let types = self.field(&["type"], types.get_ref());
+            let ids = types
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(|row| row["id"].as_str());
+            self.types = Spellings::new(ids.take(TYPES_MAX).map(str::to_owned).collect());
+        }
+        self.table(&[], file.get_ref())
+    }
+
+    /// Returns the name under which a key of the table at `path` appears in the values.
+    pub fn key(&self, path: &[&str], written: &str) -> String {
+        match (path, written.to_ascii_lowercase().as_str()) {
+            (["prices"], _) => self.categories.of(written),
+            (["prices", _] | ["rule", "of"], _) => self.types.of(written),
+            (["type", "name"], _) => written.into(),
+            ([], "handover") => "transfer".into(),
+            ([], "post") => "notifications".into(),
+            (["returns"], "ladder") => "refund_tiers".into(),
+            (_, lower) => lower.into(),
+        }
+    }
+
+    fn table(&self, path: &[&str], table: &DeTable<'_>) -> Value {
+        let fields = table.iter().map(|(key, value)| {
+            let key = self.key(path, key.get_ref());
+            let value = self.field(&[path, &[key.as_str()]].concat(), value.get_ref());
+            (key, value)
+        });
+        Value::Object(fields.collect())
+    }
+
+    /// Spells out the shorthands.
+    fn field(&self, path: &[&str], value: &DeValue<'_>) -> Value {
+        match (path, self.value(path, value)) {
+            (["tax"], Value::String(rate)) => json!({ "rate": rate }),
+            (["prices", _], Value::String(price)) if price.len() <= PRICE_BYTES_MAX => {
+                Map::from_iter(self.types.1.iter().map(|id| (id.clone(), json!(price)))).into()
+            }
+            (["returns"] | ["returns", "exchange"], Value::Array(mut rows)) if rows.len() == 1 => {
+                rows.remove(0)
+            }
+            (_, value) if is_list(path) && !value.is_array() => json!([value]),
+            (_, value) => value,
+        }
+    }
+
+    fn value(&self, path: &[&str], value: &DeValue<'_>) -> Value {
+        let text = match value {
+            DeValue::Table(table) => return self.table(path, table),
+            DeValue::Array(items) => {
+                return items
+                    .iter()
+                    .map(|item| self.value(path, item.get_ref()))
+                    .collect();
+            }
+            DeValue::Boolean(flag) => return Value::Bool(*flag),
+            DeValue::String(text) => text.trim().to_owned(),
+            DeValue::Integer(number) => number.as_str().to_owned(),
+            DeValue::Float(number) => number.as_str().to_owned(),
+            DeValue::Datetime(time) => time.to_string(),
+        };
+        Value::String(match path {
+            ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.of(&text),
+            ["rule" | "entry", "sections"] => self.sections.of(&text),
+            ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => {
+                text.to_lowercase()
+            }
+            ["entry", "weekdays"] => text.to_lowercase().chars().take(3).collect(),
+            _ if is_time(path) => self
+                .zone
+                .read(&text)
+                .map_or(text, |at_ms| clock(self.zone, at_ms)),
+            _ => text,
+        })
+    }
+
+    /// Returns the keys and positions of what begins at a byte of a file.
+    pub fn locate(&self, path: &[&str], table: &DeTable<'_>, byte: usize) -> Option<Vec<String>> {
+        table.iter().find_map(|(written, value)| {
+            let key = self.key(path, written.get_ref());
+            let path = [path, &[key.as_str()]].concat();
+            let within = |item: &Spanned<DeValue<'_>>| {
+                let inner = item
+                    .get_ref()
+                    .as_table()
+                    .and_then(|table| self.locate(&path, table, byte));
+                inner.or((item.span().start == byte).then(Vec::new))
+            };
+            let at = |at: usize, item| Some([vec![at.to_string()], within(item)?].concat());
+            let rest = match value.get_ref() {
+                DeValue::Array(items) => items
+                    .iter()
+                    .enumerate()
+                    .find_map(|(position, item)| at(position, item)),
+                _ if is_list(&path) => at(0, value),
+                _ => within(value),
+            };
+            // Errors about the whole file are reported at its first byte.
+            let is_here = byte > 0 && [written.span().start, value.span().start].contains(&byte);
+            Some([vec![key.clone()], rest.or(is_here.then(Vec::new))?].concat())
+        })
+    }
+}
+
+/// Returns whether a key takes a list, for which a single value is a shorthand.
+pub(super) fn is_list(path: &[&str]) -> bool {
+    matches!(
+        path,
+        ["type" | "fee" | "rule" | "entry"]
+            | ["returns", "refund_tiers" | "never"]
+            | [
+                "type" | "fee" | "rule" | "entry",
+                "types" | "sections" | "codes" | "members" | "channels" | "doors" | "weekdays"
+            ]
+    )
+}
+
+pub(super) fn is_time(path: &[&str]) -> bool {
+    matches!(
+        path,
+        ["type" | "rule" | "entry" | "batch", "from" | "until"] | ["reminder", "at" | "sale_opens"]
+    )
+}
+
+/// Returns what tells a ticket type, rule or fee from the others in its list.
+pub(super) fn identity(row: &Value) -> Option<&str> {
+    row["id"].as_str().or(row["name"].as_str())
+}
+
+/// Writes a time like `2027-02-01T19:30`, with seconds only if it has any.
+pub(super) fn clock(zone: &Zone, at_ms: i64) -> String {
+    let text = zone.civil(at_ms).to_string();
+    text.strip_suffix(":00").unwrap_or(&text).to_owned()
+}

@@ -1,0 +1,94 @@
+//! The routes for editors of an event's terms: concurrent saves, and examples that real orders bear out.
+
+use proto::channel::v1 as pb;
+use serde_json::{Value, json};
+
+use super::ask::{event, get, patch, put, until};
+use super::matrix::house::{House, OURS, PRICES, best, moment, now_ms};
+
+fn edit(from: &str, to: &str) -> Value {
+    json!({ "prices": { "base": PRICES, "text": PRICES.replace(from, to) } })
+}
+
+#[test]
+fn simultaneous_editors_do_not_overwrite_each_other() {
+    let event = event("Edited");
+    let path = &format!("/v1/events/{event}/terms");
+    assert_eq!(
+        put(&path.replace("terms", "prices"), PRICES).send(0).status,
+        200
+    );
+    let edits = [(0, "30", "31"), (1, "30", "32"), (2, "25", "26")];
+    let statuses = std::thread::scope(|scope| {
+        let saves = edits.map(|(node, from, to)| {
+            scope.spawn(move || patch(path, &edit(from, to).to_string()).send(node).status)
+        });
+        saves.map(|save| save.join().unwrap())
+    });
+    let front = match statuses {
+        [200, 409, 200] => "31",
+        [409, 200, 200] => "32",
+        _ => panic!("{statuses:?}"),
+    };
+    let repeated = patch(path, &edit("30", front).to_string()).send(1);
+    assert_eq!(repeated.json()["changed"], false);
+
+    let mut half_valid = edit("20", "21");
+    half_valid["policy"] = json!({ "base": "", "values": { "transfer": "maybe" } });
+    assert_eq!(patch(path, &half_valid.to_string()).send(0).status, 400);
+    assert_eq!(
+        get(path).send(2).json()["prices"]["values"]["prices"],
+        json!({ "Front": { "adult": front }, "Middle": { "adult": "26" }, "Back": { "adult": "20" } })
+    );
+}
+
+#[test]
+fn sale_opens_on_time_and_refunds_what_the_example_said() {
+    let house = House::start();
+    let event_id = house.event(OURS);
+    let call = |method, tail: &str, body: &Value| {
+        house.done(
+            method,
+            &format!("/v1/events/{event_id}{tail}"),
+            &body.to_string(),
+        )
+    };
+    call(
+        "PATCH",
+        "",
+        &json!({ "starts_at": moment(now_ms() + 10 * 86_400_000) }),
+    );
+    let change = json!({
+        "prices": { "base": "", "values": {
+            "currency": "EUR",
+            "type": [{ "id": "adult" }],
+            "prices": { "Front": "33.33", "Middle": "33.33", "Back": "33.33" },
+            "tax": { "rate": "8.875", "included": false },
+            "fee": [{ "name": "Service", "amount": "7%" }],
+        } },
+        "policy": { "base": "", "values": {
+            "returns": { "refund_tiers": [{ "before": "2 days", "percent": "70", "fee": "1.10" }], "booking_fees_too": true },
+        } },
+        "window": { "base": {}, "values": { "sale_opens_at": moment(now_ms() + 2_000) } },
+        "example": { "category": "Front", "tickets": ["adult", "adult", "adult"] },
+    });
+    let example = call("POST", "/terms/preview", &change)["examples"].take();
+    call("PATCH", "/terms", &change);
+    let read = |tail: &str| house.done("GET", &format!("/v1/events/{event_id}{tail}"), "");
+    until("the sale opens", || {
+        (read("")["phase"] == "open").then_some(())
+    });
+    let order_id = house.order(best(event_id, 3));
+    assert_eq!(example["quote"]["total"], read("/earnings")["total"]);
+    let quote: pb::QuoteReturnResponse = house
+        .ask_as_shop(
+            "quote_return",
+            pb::QuoteReturnRequest {
+                event_id,
+                order_id,
+                ..Default::default()
+            },
+        )
+        .unwrap();
+    assert_eq!(example["refunds"][0]["amount"], quote.refund);
+}
