@@ -121,7 +121,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
       sell: [[/^Sell 2/, "POST", `${of}/counter/orders`]],
       order: [[/^Refund order$/, "POST", `${of}/orders/${gone}/take-back`], [/^Reissue ticket$/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
       queue: [[/^Set admission rate$/, "PUT", `${of}/queue`]],
-      prices: [[/^Save prices$/, "PUT", `${of}/prices`]],
+      prices: [[/^Save$/, "PATCH", `${of}/terms`]],
       gate: [[/^Check in$/, "POST", `${of}/gate/redeem`]],
       details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
       "report-settlement": [[/^Close period$/, "POST", `${of}/books/close`]],

@@ -1,10 +1,13 @@
 // The waiting room: who waits, how fast they are let in, and the knobs of both.
 
-import { getUnless, now, send } from "../api.js";
+import { get, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
+import { empty, stats } from "../components.js";
 import { rehearse } from "../create.js";
 import { curve } from "../curve.js";
-import { bar, button, card, check, figures, fill, h, input, quiet, refill } from "../dom.js";
+import { bar, button, card, check, fill, h, input, quiet, refill } from "../dom.js";
+import { datesOf } from "../terms/dates.js";
+import { roomForm } from "../terms/waiting-room.js";
 import { clockAt, duration, moment, momentOf, number, percent, t, time } from "../text.js";
 
 /** @param {string} zone @param {string | number} lobby @param {string | number} opens */
@@ -28,14 +31,9 @@ const messageFields = (message = {}) => [
 ];
 
 /** @param {Page} page */
-function unarmed(page) {
-  const { path, zone, may, event, reload } = page;
-  const arm = () => ask(t("queue.arm"), [timeFields(zone, now(), now() + 1800000), paceField(), highDemandField(false)], (given, key) =>
-    send("POST", `${path}/queue`, { ...times(given, zone), per_minute: Number(given.pace) || undefined, high_demand: Boolean(given.high_demand) }, key).then(reload));
-  const canArm = event.phase === "announced";
-  return card(t("queue.none"), h("p", {}, t("queue.what")), !canArm && quiet(t("queue.late")),
-    may("events:manage") && bar(canArm && button(t("queue.arm"), arm, "primary"), rehearse(page, canArm ? undefined : "primary")),
-    may("events:manage") && quiet(t("rehearse.hint")));
+async function withoutRoom(page) {
+  if (!page.may("events:manage")) return empty("users", t("queue.none"), t("queue.what"));
+  return [await roomForm(page, await datesOf(page), page.reload), bar(rehearse(page), quiet(t("rehearse.hint")))];
 }
 
 /** @param {Page} page @param {() => Api["Queue"]} latest */
@@ -70,9 +68,9 @@ function knobs({ path, zone, event }, latest) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, zone, signal, may } = page;
+  if (!page.event.has_waiting_room) return withoutRoom(page);
   /** @type {Api["Queue"]} */
-  let queue = await getUnless("NO_ROOM", `${path}/queue`, signal);
-  if (!queue) return unarmed(page);
+  let queue = await get(`${path}/queue`, signal);
   const [counts, state, buttons] = [h("div", { class: "live" }), h("p"), bar()];
   const x = (/** @type {number} */ at) => time(at, zone, "clock");
   const [people, flow] = [curve(t("queue.people"), { x }), curve(t("queue.flow"), { x })];
@@ -81,14 +79,14 @@ export async function open(page) {
 
   function show() {
     const { waiting, outflow_per_s, conversion, phase, paused, closed } = queue;
-    fill(counts, figures([
+    fill(counts, stats([
       [t("queue.waiting"), number(waiting)],
       [t("queue.wait"), waiting && outflow_per_s && !paused ? duration(waiting / outflow_per_s) : "–"],
       [t("queue.rate"), number(Math.round(outflow_per_s * 60))],
       [t("queue.released"), number(queue.released)],
       [t("queue.desk"), number(queue.at_the_desk)],
       [t("queue.conversion"), conversion == null ? "–" : percent(conversion)],
-    ]));
+    ].map(([label, value]) => ({ label, value }))));
     fill(state, h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)), closed && ` · ${t("queue.closed")}`, queue.high_demand && ` · ${t("queue.high")}`,
       ` · ${t("queue.lobby")} `, moment(queue.lobby_at, zone), ` · ${t("queue.opens")} `, moment(queue.opens_at, zone));
     refill(buttons, [phase, paused, closed, queue.opens_at, queue.lobby_at], () => [

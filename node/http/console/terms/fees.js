@@ -1,0 +1,63 @@
+// The form for tax and fees.
+
+import { empty, panel } from "../components.js";
+import { bar } from "../dom.js";
+import { t } from "../text.js";
+import { Fields, addButton, grid, group, unique } from "./fields.js";
+
+/** @typedef {import("./draft.js").Draft} Draft */
+
+const FEES = ["prices", "fee"];
+const PERCENT_SIGN = /\s*[%％٪]/;
+
+/** @param {Draft} draft */
+function taxFields(draft) {
+  const fields = new Fields(draft, ["prices", "tax"]);
+  /** The file needs a rate beside any other key. @param {string} key @param {unknown} value */
+  function set(key, value) {
+    fields.set(key, value);
+    const { tax } = draft.values.prices;
+    draft.set(fields.path, Object.keys(tax).length ? { rate: "0", ...tax } : null);
+  }
+  const ways = [["true", t("terms.tax.included")], ["false", t("terms.tax.added")]];
+  return group(fields.path, grid(
+    fields.percent("rate", { placeholder: "0", set: (rate) => set("rate", rate) }),
+    fields.select("included", ways, { value: String(fields.get("included") ?? true), set: (way) => set("included", way === "true" ? null : false) })));
+}
+
+/** @param {Draft} draft @param {import("./draft.js").Row} fee @param {number} at */
+function feeRow(draft, fee, at) {
+  const fields = new Fields(draft, [...FEES, at]);
+  const isShare = PERCENT_SIGN.test(fee.amount ?? "");
+  /** @param {string} amount */
+  const bare = (amount = "") => amount.replace(PERCENT_SIGN, "");
+  /** @param {string} way */
+  function charge(way) {
+    const [kind, per] = way.split(".");
+    fee.per = per;
+    fields.set("amount", bare(fee.amount) + (kind === "share" ? "%" : ""));
+    if (kind === "share") delete fee.on_free_tickets;
+    draft.redraw();
+  }
+  const ways = ["fixed.ticket", "fixed.order", "share.ticket", "share.order"].map((way) => [way, t(`terms.fee.${way}`)]);
+  return fields.row(t("terms.fee", { number: at + 1 }), [
+    grid(
+      fields.text("name"),
+      fields.select("per", ways, { value: `${isShare ? "share" : "fixed"}.${fee.per ?? "ticket"}`, set: charge }),
+      isShare ? fields.percent("amount", { value: bare(fee.amount), set: (share) => (fee.amount = `${bare(share)}%`) }) : fields.amount("amount")),
+    fields.more(["name", "per", "amount"],
+      grid(fields.percent("tax", { hint: t("terms.fee.tax.hint") })), fields.channels(), fields.types(),
+      !isShare && fields.check("on_free_tickets"), fields.check("by_post")),
+  ]);
+}
+
+/** @param {Draft} draft */
+export function feesForm(draft) {
+  const fees = draft.rows(FEES);
+  const add = addButton(draft, FEES, t("terms.fee.add"), () => ({ name: unique(t("terms.fee.new"), fees.map(({ name }) => name)), amount: "1" }));
+  return [
+    panel({ title: t("terms.tax"), icon: "percent", hint: t("terms.tax.hint") }, taxFields(draft)),
+    panel({ title: t("terms.fees"), icon: "receipt", hint: t("terms.fees.hint") },
+      group(FEES, fees.length ? [fees.map((fee, at) => feeRow(draft, fee, at)), bar(add)] : empty("receipt", t("terms.fees.none"), null, add))),
+  ];
+}

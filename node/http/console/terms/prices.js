@@ -1,0 +1,122 @@
+// The form for ticket types and their prices in each price band.
+
+import { badge, panel } from "../components.js";
+import { bar, fill, h } from "../dom.js";
+import { table } from "../table.js";
+import { inLanguage, language, t } from "../text.js";
+import { nameOf } from "./draft.js";
+import { Fields, addButton, grid, group, unique } from "./fields.js";
+
+/** @typedef {import("./draft.js").Draft} Draft */
+/** @typedef {import("./draft.js").Row} Row */
+
+const TYPES = ["prices", "type"];
+/** These carry both languages, because the shop's visitors may not read the console's. */
+const PRESETS = [
+  { id: "adult", name: { en: "Adult", zh: "成人" } },
+  { id: "child", name: { en: "Child", zh: "儿童" } },
+  { id: "concession", name: { en: "Concession", zh: "优待" } },
+  { id: "student", name: { en: "Student", zh: "学生" } },
+];
+/** A first guess by time zone. */
+const CURRENCIES = Object.entries({
+  GBP: /London/, CHF: /Zurich/, SEK: /Stockholm/, NOK: /Oslo/, DKK: /Copenhagen/, PLN: /Warsaw/, CZK: /Prague/, CNY: /Shanghai|Urumqi/,
+  HKD: /Hong_Kong/, TWD: /Taipei/, SGD: /Singapore/, JPY: /Tokyo/, INR: /Kolkata|Calcutta/, AUD: /Australia/, NZD: /Auckland/,
+  CAD: /Toronto|Vancouver|Edmonton|Winnipeg|Halifax/, USD: /America/,
+});
+/** An ID has at most 47 bytes, including the number that may make it unique. */
+const ID_BYTES = 43;
+
+/** Returns the values with which a first price list starts. @param {Page} page @param {string[]} categories */
+export const firstPrices = ({ zone, params }, categories) => ({
+  currency: params.currency ?? CURRENCIES.find(([, zones]) => zones.test(zone))?.[0] ?? "EUR",
+  type: [PRESETS[0]],
+  prices: Object.fromEntries(categories.map((name) => [name, {}])),
+});
+
+/** Gives a ticket type another ID wherever it is used, or removes it there. @param {Draft} draft @param {string} old @param {string | null} id */
+function replaceType(draft, old, id) {
+  const rules = draft.rows(["prices", "rule"]);
+  const bundles = id ? rules.map((rule) => rule.of ?? {}) : [];
+  for (const byType of [...Object.values(draft.values.prices.prices), ...bundles].filter((one) => Object.hasOwn(one, old))) {
+    const value = byType[old];
+    delete byType[old];
+    if (id) byType[id] = value;
+  }
+  /** @param {string[]} ids */
+  const replaced = (ids) => ids.flatMap((one) => (one === old ? id ?? [] : one));
+  for (const row of [...rules, ...draft.rows(["prices", "fee"]), ...draft.rows(["policy", "entry"])]) {
+    // Without its last type, the row would apply to all. It keeps that one, and the user gets an error to resolve.
+    if (row.types && replaced(row.types).length) row.types = replaced(row.types);
+  }
+  const { returns } = draft.values.policy;
+  if (returns?.never) returns.never = replaced(returns.never);
+}
+
+/** @param {Draft} draft @param {Row} type @param {number} at @param {() => void} renamed */
+function typeRow(draft, type, at, renamed) {
+  const fields = new Fields(draft, [...TYPES, at]);
+  /** @type {string[]} */
+  const savedIds = draft.saved.prices.text ? draft.initial.prices.type.map((/** @type {Row} */ one) => one.id) : [];
+  const tags = typeof type.name === "object" ? Object.keys(type.name) : [];
+  const tag = inLanguage(Object.fromEntries(tags.map((one) => [one, one]))) ?? tags[0];
+  /** Orders refer to the ID, so it follows the name only until the type is saved. @param {string} name */
+  function rename(name) {
+    const isSaved = savedIds.includes(type.id);
+    type.name = isSaved && tag ? { ...type.name, [tag]: name } : name;
+    if (!isSaved && name) {
+      const lower = name.toLowerCase().replaceAll(":", " ");
+      const short = lower.slice(0, new TextEncoder().encodeInto(lower, new Uint8Array(ID_BYTES)).read).trim();
+      const id = unique(short || type.id, [...savedIds, ...draft.types.filter((other) => other !== type).map((other) => other.id)]);
+      replaceType(draft, type.id, id);
+      type.id = id;
+    }
+    renamed();
+  }
+  const row = fields.row(t("terms.type", { number: at + 1 }), [
+    fields.text("name", { value: nameOf(type), set: rename }),
+    fields.more(["id", "name"],
+      grid(
+        fields.count("most"), fields.percent("tax", { placeholder: draft.get(["prices", "tax", "rate"]) ?? "0" }),
+        fields.time("from", { label: t("terms.type.from") }), fields.time("until", { label: t("terms.type.until") })),
+      fields.words("codes", { label: t("terms.type.codes"), hint: t("terms.type.codes.hint") }),
+      fields.channels()),
+  ], draft.types.length > 1 ? () => replaceType(draft, type.id, null) : null);
+  row.classList.add("terms-type");
+  return row;
+}
+
+/** @param {Draft} draft */
+function priceTable(draft) {
+  const rows = draft.saved.categories.map((category) => {
+    const fields = new Fields(draft, ["prices", "prices", category]);
+    const unsold = badge(t("terms.unsold"), "warn");
+    const mark = () => (unsold.hidden = draft.types.some(({ id }) => fields.get(id)));
+    mark();
+    const cells = draft.types.map((type) => {
+      /** @param {string} price */
+      const set = (price) => (fields.set(type.id, price), (draft.order.category = category), mark());
+      return fields.text(type.id, { label: `${category}, ${nameOf(type)}`, placeholder: "–", set }, { inputmode: "decimal", "data-kind": "amount" });
+    });
+    return [h("span", {}, h("strong", {}, category), " ", unsold), ...cells];
+  });
+  return table(t("terms.tab.prices"), [t("terms.band"), ...draft.types.map((type) => `#${nameOf(type)}`)], rows);
+}
+
+/** @param {Draft} draft */
+export function pricesForm(draft) {
+  const prices = h("div", { class: "terms-prices" }, priceTable(draft));
+  const names = new Intl.DisplayNames(language, { type: "currency" });
+  const currencies = Intl.supportedValuesOf("currency").map((code) => [code, `${code} · ${names.of(code)}`]);
+  const ids = () => draft.types.map(({ id }) => id);
+  const presets = PRESETS.filter(({ id }) => unique(id, ids()) === id);
+  const other = () => ({ id: unique(t("terms.type.new").toLowerCase(), ids()), name: t("terms.type.new") });
+  return [
+    panel({ title: t("terms.key.type"), icon: "ticket", hint: t("terms.types.hint") },
+      group(TYPES,
+        h("div", {}, draft.types.map((type, at) => typeRow(draft, type, at, () => fill(prices, priceTable(draft))))),
+        bar(presets.map((preset) => addButton(draft, TYPES, nameOf(preset), () => structuredClone(preset))), addButton(draft, TYPES, t("terms.type.add"), other)))),
+    panel({ title: t("terms.tab.prices"), icon: "money", hint: t("terms.prices.hint") },
+      grid(new Fields(draft, ["prices"]).select("currency", currencies)), group(["prices", "prices"], prices)),
+  ];
+}

@@ -1,0 +1,59 @@
+// The form for refund tiers, exchanges and transfers.
+
+import { choices, panel } from "../components.js";
+import { bar, h } from "../dom.js";
+import { t } from "../text.js";
+import { Fields, addButton, grid, group } from "./fields.js";
+
+/** @typedef {import("./draft.js").Draft} Draft */
+
+const RETURNS = ["policy", "returns"];
+const TIERS = [...RETURNS, "refund_tiers"];
+const NEW_TIERS = [{ before: "7 days", percent: "100" }, { before: "48 hours", percent: "50" }, { before: "2 hours", percent: "25" }];
+
+/** A table with only exceptions keeps the full refund, whereas an empty one allows none. @param {import("./draft.js").Row} [returns] */
+function modeOf(returns) {
+  if (returns?.refund_tiers?.length) return "tiers";
+  const keys = Object.keys(returns ?? { never: [] });
+  return keys.length && keys.every((key) => ["never", "booking_fees_too"].includes(key)) ? "always" : "none";
+}
+
+/** Writes the table so that it has this meaning. @param {Draft} draft @param {string} mode */
+function setMode(draft, mode) {
+  const returns = (draft.values.policy.returns ??= {});
+  if (modeOf(returns) === mode) return;
+  returns.refund_tiers = mode === "tiers" ? structuredClone(draft.initial.policy.returns?.refund_tiers ?? []) : [];
+  if (mode === "tiers" && !returns.refund_tiers.length) returns.refund_tiers.push({ ...NEW_TIERS[0] });
+  if (mode !== "always") return;
+  delete returns.refund_tiers;
+  delete returns.exchange;
+  if (!Object.keys(returns).length) draft.set(RETURNS, null);
+}
+
+/** @param {Fields} fields @param {string} [label] That of the percentage. */
+const tierFields = (fields, label) =>
+  h("div", { class: "terms-tier" }, fields.duration("before"), fields.percent("percent", { label, placeholder: "100" }), fields.amount("fee", { placeholder: "0" }));
+
+/** @param {Draft} draft */
+export function refundsForm(draft) {
+  const [fields, tiers] = [new Fields(draft, RETURNS), draft.rows(TIERS)];
+  let mode = modeOf(draft.get(RETURNS));
+  const modes = choices(t("terms.refunds.mode"), "mode", ["always", "tiers", "none"].map((value) => ({ value, label: t(`terms.refunds.${value}`), hint: t(`terms.refunds.${value}.hint`) })), mode);
+  modes.addEventListener("input", ({ target }) => ((mode = /** @type {HTMLInputElement} */ (target).value), draft.redraw()));
+  const rows = tiers.map((_, at) => {
+    const tier = new Fields(draft, [...TIERS, at]);
+    return tier.row(t("terms.tier", { number: at + 1 }), tierFields(tier), tiers.length > 1 ? undefined : null);
+  });
+  /** @param {boolean} isAllowed */
+  const allowExchanges = (isAllowed) => (fields.set("exchange", isAllowed ? { before: "24 hours" } : null), draft.redraw());
+  const transfers = ["gift", "none", "face value", "free"].map((way) => [way, t(`terms.transfer.${way}`)]);
+  return h("div", { class: "stack", oninput: () => setMode(draft, mode) },
+    panel({ title: t("terms.tab.refunds"), icon: "undo", hint: t("terms.refunds.hint") },
+      group(RETURNS, modes, mode === "tiers" && group(TIERS, rows, bar(addButton(draft, TIERS, t("terms.tier.add"), () => ({ ...NEW_TIERS[tiers.length] }))))),
+      mode !== "none" && fields.check("booking_fees_too", {}, mode === "always"),
+      fields.types("never")),
+    panel({ title: t("terms.exchanges"), icon: "repeat", hint: mode === "always" && t("terms.exchanges.always") },
+      mode !== "always" && fields.check("exchange", { value: Boolean(fields.get("exchange")), set: allowExchanges }),
+      fields.get("exchange") && h("div", { role: "group", "aria-label": t("terms.exchanges") }, tierFields(new Fields(draft, [...RETURNS, "exchange"]), t("terms.exchange.percent"))),
+      new Fields(draft, ["policy"]).select("transfer", transfers)));
+}

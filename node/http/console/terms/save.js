@@ -1,0 +1,56 @@
+// Saves the draft, and words what the node finds in the way.
+
+import { send } from "../api.js";
+import { showWarnings } from "../ask.js";
+import { t, time, word } from "../text.js";
+import { isThis, saveDates } from "./dates.js";
+import { nameOf } from "./draft.js";
+import { errorText } from "./fields.js";
+
+/** @typedef {import("./draft.js").Draft} Draft */
+
+/** Spells out a setting's value. @param {unknown} value @returns {string} */
+export function valueText(value) {
+  if (value == null || value === "") return t("terms.value.none");
+  if (typeof value === "boolean") return t(`terms.value.${value}`);
+  if (Array.isArray(value)) return value.map(valueText).join("; ") || t("terms.value.none");
+  if (typeof value === "object") return Object.entries(value).map(([key, inner]) => `${word("terms.key", key)}: ${valueText(inner)}`).join(", ");
+  return /^\d{4}-\d\d-\d\dT[\d:]+$/.test(String(value)) && Date.parse(`${value}Z`) ? time(`${value}Z`, "UTC", "start") : String(value);
+}
+
+/** @param {Draft} draft @param {string[]} path */
+function settingName(draft, [, table, ...keys]) {
+  /** @param {string} key */
+  const named = (key) => nameOf(draft.types.find(({ id }) => id === key) ?? { id: word("terms.key", key) });
+  return [table === "fee" ? t("terms.fees") : word("terms.key", table), ...keys.map(named)].join(" › ");
+}
+
+/** @param {Draft} draft @param {Api["EventEntry"][]} dates @param {Record<string, string>} options Those of the dialog that chooses dates. */
+export async function saveDraft(draft, dates, { replace, relative }) {
+  const { page } = draft;
+  const [edits, whole] = structuredClone([draft.edits(), draft.edits(true)]);
+  /** @param {Api["EventEntry"]} date @param {string} [on_conflict] */
+  function body(date, on_conflict) {
+    if (isThis(page, date)) return { ...edits, on_conflict };
+    const change = replace ? { ...whole, on_conflict: "replace" } : { ...edits, on_conflict };
+    return { ...change, written_for: page.event.starts_at, fixed_sale_dates: !relative };
+  }
+  /** @type {Set<string>} */
+  const warnings = new Set();
+  const isSaved = await saveDates(page, dates, async (path, date) => {
+    /** @type {Api["TermsCheck"]} */
+    const { errors, conflicts, cancelled } = await send("POST", `${path}/terms/check`, body(date));
+    return {
+      cancelled,
+      errors: errors.map((error) => errorText(error)),
+      conflicts: conflicts.map((one) => [settingName(draft, one.path), valueText(one.saved), valueText(one.edited)]),
+    };
+  }, async (path, date, onConflict) => {
+    /** @type {Api["TermsSaved"]} */
+    const saved = await send("PATCH", `${path}/terms`, body(date, onConflict));
+    for (const warning of saved.warnings) warnings.add(warning.replace(/^(price list|policy), line \d+: /, ""));
+  });
+  if (!isSaved || page.signal.aborted) return;
+  showWarnings(/** @type {Api["Applied"]} */ ({ warnings: [...warnings] }));
+  await page.reload();
+}
