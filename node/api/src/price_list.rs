@@ -38,7 +38,7 @@ pub fn for_event(written: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Resul
 }
 
 /// Returns the categories that have seats or standing places.
-pub(crate) fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
+pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
     let mut numbers = BTreeSet::new();
     for section in &map.sections {
         numbers.extend(

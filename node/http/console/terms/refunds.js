@@ -3,7 +3,7 @@
 import { choices, panel } from "../components.js";
 import { bar, h } from "../dom.js";
 import { t } from "../text.js";
-import { Fields, addButton, grid, group } from "./fields.js";
+import { Fields, addButton, group } from "./fields.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 
