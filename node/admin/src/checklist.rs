@@ -52,6 +52,8 @@ impl Admin {
         };
         checklist.warnings = self.entry_warnings(event_id).await?;
         checklist.preview_url = self.preview_url(event_id).await;
+        let prices =
+            prices.filter(|(_, known)| known.list.prices.iter().flatten().any(Option::is_some));
         if let Some((_, known)) = prices {
             let (list, map) = (
                 &known.list,
@@ -65,7 +67,10 @@ impl Admin {
                 .flatten()
                 .all(|price| *price == 0);
             let bands = map.categories.iter().zip(&list.prices);
-            let unpriced = bands.filter(|(_, prices)| prices.iter().all(Option::is_none));
+            let in_use = onsale_api::price_list::categories_in_use(&map);
+            let unpriced = bands.filter(|(band, prices)| {
+                in_use.contains(band.name.as_str()) && prices.iter().all(Option::is_none)
+            });
             checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
         }
         checklist.payment_providers = self.real_providers(checklist.currency.as_deref());

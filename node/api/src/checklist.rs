@@ -6,7 +6,7 @@ use serde::Serialize;
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Checklist {
     pub test_mode: bool,
-    /// Null without a price list.
+    /// Null until a ticket has a price.
     pub currency: Option<String>,
     /// Whether all ticket prices are zero.
     pub is_free: bool,

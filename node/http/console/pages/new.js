@@ -13,7 +13,7 @@ import { addDates } from "../setup/performances.js";
 import { momentOf, ownZone, t } from "../text.js";
 
 const KINDS = ["theatre", "concert", "musical", "opera", "dance", "comedy", "family", "cinema", "talk", "sport"];
-/** Keeps the form's values while its user draws a hall. */
+/** Keeps the form's values until the event is created, for example while its user draws a hall. */
 const DRAFT = "onsale-new-event";
 
 /** @param {number} capacity */
@@ -31,6 +31,7 @@ async function create({ name, kind, organiser, venue, address, zone, seating, ha
   const about = { name: name.trim(), organiser: organiser?.trim(), venue, address, time_zone: zone, starts_at: momentOf(first, zone), test_mode: mode === "test" };
   /** @type {Api["EventSummary"]} */
   const event = await send("POST", "/v1/events", { ...about, plan }, key);
+  sessionStorage.removeItem(DRAFT);
   // The hall editor has shown the plan's warnings.
   await setUp({ ...event, plan_warnings: [] }, key, others.length ? `#/series/${event.event_id}/checklist` : "/checklist", async (step) => {
     await step("PUT", "/listing", { kind, zone, draft: true });
@@ -60,7 +61,7 @@ export async function open({ session, signal, params, heading }) {
     sessionStorage.setItem(DRAFT, JSON.stringify(values(element)));
     if (!session.organiser) rememberOrganiser(values(element).organiser);
   }
-  const draw = h("a", { href: withQuery("#/halls/new", { then: "#/new" }), class: "button", onclick: keepDraft }, icon("plus"), t("start.draw"));
+  const draw = h("a", { href: withQuery("#/halls/new", { then: "#/new" }), class: "button" }, icon("plus"), t("start.draw"));
   const hall = select({ name: "hall", onchange: showHall }, halls.map(({ hall_id, name, seats, standing }) => [hall_id, t("new.hall.option", { name, count: seats + standing })]));
   const [dates, preview, confirm] = [dateFields(), h("div", { class: "setup-hall" }), submit("")];
   const seated = h("fieldset", { class: "form" },
@@ -99,9 +100,8 @@ export async function open({ session, signal, params, heading }) {
     seated.hidden = seated.disabled = !standing.hidden;
     fill(confirm, t("new.create", { count: dates.count() || 1 }));
   }
-  restore(element, { ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"), ...(params.hall && { hall: params.hall }) });
-  sessionStorage.removeItem(DRAFT);
-  element.addEventListener("input", update);
+  restore(element, { ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"), ...(params.hall && { hall: params.hall, seating: "hall" }) });
+  element.addEventListener("input", () => (update(), keepDraft()));
   dates.update();
   update();
   await showHall();

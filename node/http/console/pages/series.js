@@ -29,9 +29,9 @@ function bulkButtons(page, chosen) {
     () => changeAll(page, some, { state: "closed" }), submit(t("sale.close"), "danger"));
   return [
     offer("sale.open", upcoming.filter((one) => one.phase === "announced" && !isScheduled(one)), (some) => putOnSale(page, some), "primary"),
-    offer("sale.resume", upcoming.filter(({ phase }) => phase === "paused"), (some) => changeAll(page, some, { state: "open" })),
+    offer("sale.resume", upcoming.filter(({ phase }) => phase === "paused"), (some) => putOnSale(page, some, { state: "open" })),
     offer("sale.pause", upcoming.filter(({ phase }) => phase === "open"), (some) => changeAll(page, some, { state: "paused" })),
-    offer("series.publish", upcoming.filter(({ listing }) => listing.draft), (some) => changeAll(page, some, { published: true })),
+    offer("series.publish", upcoming.filter(({ listing }) => listing.draft), (some) => (some.some(isScheduled) ? putOnSale : changeAll)(page, some, { published: true })),
     offer("series.unpublish", chosen.filter(({ listing }) => !listing.draft), (some) => changeAll(page, some, { published: false })),
     offer("testMode.leave", chosen.filter(({ test_mode, phase }) => test_mode && phase !== "cancelled"), (some) => leaveTestMode(page, some)),
     offer("sale.close", upcoming.filter(({ phase }) => phase !== "announced"), close),

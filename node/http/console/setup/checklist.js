@@ -102,12 +102,13 @@ const row = ({ name, icon: symbol, state, text, control }) =>
       quiet(text)),
     control);
 
-/** Publishes and opens performances. If real ones lack anything, it asks first. @param {Page} page @param {Performance[]} performances */
-export async function putOnSale(page, performances) {
+/** Publishes and opens performances. If real ones lack anything, it asks first. @param {Page} page @param {Performance[]} performances
+ * @param {import("./performances.js").Change} change */
+export async function putOnSale(page, performances, change = { published: true, state: performances.every(isScheduled) ? undefined : "open" }) {
   const facts = await readFacts(performances, page.signal);
   if (facts.some(({ currency }) => !currency)) throw new Error(t("launch.unpriced"));
   const missing = items(page, performances, facts).filter(({ state }) => state === "missing");
-  const open = () => changeAll(page, performances, { published: true, state: performances.every(isScheduled) ? undefined : "open" });
+  const open = () => changeAll(page, performances, change);
   if (!missing.length || facts.every(({ test_mode }) => test_mode)) return open();
   ask(t("launch.incomplete"), missing.map(({ name, text }) => callout("warn", h("strong", {}, t(`checklist.${name}`)), h("p", {}, text))), open, submit(t("launch.anyway")));
 }
