@@ -1,0 +1,102 @@
+// Edits of single seats: price bands, wheelchair places, aisles, and adding or moving a seat.
+
+/** @import { Block, Drawing, Mark, Point } from "./drawing.js" */
+/** @import { Seat, SeatRef } from "./layout.js" */
+import { replace } from "./arrange.js";
+import { PITCH, isBlock } from "./drawing.js";
+import { distance, rounded, toLocal } from "./geometry.js";
+import { layoutOf, rowOf } from "./layout.js";
+import { unusedName } from "./numbering.js";
+
+/** @param {Drawing} drawing @param {SeatRef} seat */
+export const blockOf = ({ items }, seat) => /** @type {Block} */ (items.find(({ id }) => id === seat.item));
+
+/** Changes seats. It copies each affected block and row once.
+ * @param {Drawing} drawing @param {SeatRef[]} seats @param {Mark | ((old: Mark, block: Block) => Mark)} change */
+export function mark(drawing, seats, change) {
+  /** @type {Map<number, {block: Block, rows: Block["marks"]}>} */
+  const edits = new Map();
+  for (const seat of seats) {
+    const edit = edits.get(seat.item) ?? { block: blockOf(drawing, seat), rows: {} };
+    edits.set(seat.item, edit);
+    const line = (edit.rows[seat.row] ??= { ...edit.block.marks[seat.row] });
+    const old = line[seat.column];
+    const given = typeof change === "function" ? change(old ?? {}, edit.block) : change;
+    line[seat.column] = old ? { ...old, ...given } : given;
+  }
+  return replace(drawing, [...edits.values()].map(({ block, rows }) => ({ ...block, marks: { ...block.marks, ...rows } })));
+}
+
+/** @param {Drawing} drawing @param {Seat[]} seats @param {number} band */
+export const paint = (drawing, seats, band) => mark(drawing, seats.filter((seat) => seat.band !== band), { band });
+
+/** Puts whole items into one band. @param {Drawing} drawing @param {import("./drawing.js").Item[]} items @param {number} band */
+export function paintItems(drawing, items, band) {
+  const painted = items.filter((item) => item.band !== undefined).map((item) => ({ ...item, band }));
+  return mark(replace(drawing, painted), painted.flatMap((item) => layoutOf(item).places.filter((seat) => seat.band !== band)), { band: undefined });
+}
+
+/** Moves a band's seats to the next cheaper band, or else to the next dearer one. @param {Drawing} drawing @param {number} id @returns {Drawing} */
+export function removeBand(drawing, id) {
+  const at = drawing.bands.findIndex((band) => band.id === id);
+  const band = (drawing.bands[at + 1] ?? drawing.bands[at - 1]).id;
+  // Marks outside a block count too: they come back when it is enlarged.
+  const seats = drawing.items.filter(isBlock).flatMap((block) => Object.entries(block.marks).flatMap(([row, line]) =>
+    Object.entries(line).filter(([, old]) => old.band === id).map(([column]) => ({ item: block.id, row: Number(row), column: Number(column) }))));
+  const items = mark(drawing, seats, { band }).items.map((item) => (item.band === id ? { ...item, band } : item));
+  return { ...drawing, items, bands: drawing.bands.toSpliced(at, 1) };
+}
+
+/** Returns the seats beside a seat, without an aisle between. @param {Drawing} drawing @param {Seat} seat */
+function neighbours(drawing, seat) {
+  const seats = rowOf(drawing.items, seat)?.seats ?? [];
+  const at = seats.findIndex(({ column }) => column === seat.column);
+  return [!seat.aisle && seats[at + 1], !seats[at - 1]?.aisle && seats[at - 1]].filter((other) => typeof other === "object");
+}
+
+/** Makes a seat a wheelchair place with a companion seat of the same band beside it, or makes both ordinary again.
+ * @param {Drawing} drawing @param {Seat} seat */
+export function toggleWheelchair(drawing, seat, withCompanion = true) {
+  const beside = neighbours(drawing, seat);
+  if (seat.type === "wheelchair") {
+    const isNeeded = (/** @type {Seat} */ companion) => neighbours(drawing, companion).some((other) =>
+      other.column !== seat.column && other.type === "wheelchair" && neighbours(drawing, other).filter(({ type }) => type === "companion").length === 1);
+    return mark(drawing, [seat, ...beside.filter((other) => other.type === "companion" && !isNeeded(other))], { type: "" });
+  }
+  const companion = withCompanion && beside.find(({ type, blocked }) => !type && !blocked);
+  return mark(mark(drawing, [seat], { type: "wheelchair" }), companion ? [companion] : [], { type: "companion", band: seat.band });
+}
+
+/** Opens or closes the aisle after a seat: through all rows of a drawn block, or else in its row. @param {Drawing} drawing @param {Seat} seat */
+export function toggleAisle(drawing, seat) {
+  const [block, after] = [blockOf(drawing, seat), seat.column + 1];
+  if (block.kind === "table" || rowOf(drawing.items, seat)?.seats.at(-1)?.column === seat.column) return drawing;
+  if (block.kind !== "rows" || after < 1 || after >= block.seats) return mark(drawing, [seat], { aisle: !seat.aisle });
+  const aisles = block.aisles.includes(after) ? block.aisles.filter((other) => other !== after) : [...block.aisles, after].sort((a, b) => a - b);
+  return replace(drawing, [{ ...block, aisles }]);
+}
+
+/** @param {Drawing} drawing @param {SeatRef[]} seats @param {Point} by In the hall's coordinates. */
+export const shift = (drawing, seats, by) => mark(drawing, seats, ({ dx = 0, dy = 0 }, { angle }) => {
+  const { x, y } = toLocal({ x: 0, y: 0, angle }, by);
+  return { dx: rounded(dx + x), dy: rounded(dy + y) };
+});
+
+/** Adds a seat to an imported row, at the end that is nearer to `seat`. @param {Drawing} drawing @param {SeatRef} seat */
+export function extendRow(drawing, seat) {
+  const block = blockOf(drawing, seat);
+  if (block.kind !== "imported") return drawing;
+  const line = block.lines[seat.row];
+  const isAtStart = seat.column < (line.seats.length - 1) / 2;
+  const [end, inner = { x: end.x - PITCH, y: end.y, number: "" }] = isAtStart ? line.seats : line.seats.toReversed();
+  const share = Math.min(1, (PITCH * 1.4) / distance(end, inner));
+  const step = Math.abs(Number(end.number) - Number(inner.number)) === 2 ? 2 : 1;
+  const number = unusedName(end.number, line.seats.map((other) => other.number), step);
+  const added = { x: rounded(end.x + (end.x - inner.x) * share), y: rounded(end.y + (end.y - inner.y) * share), number };
+  const old = block.marks[seat.row] ?? {};
+  const marks = Object.fromEntries(Object.entries(old).map(([column, one]) => [Number(column) + Number(isAtStart), one]));
+  const { band, dx, dy } = old[isAtStart ? 0 : line.seats.length - 1] ?? {};
+  marks[isAtStart ? 0 : line.seats.length] = { band, dx, dy };
+  const lines = block.lines.with(seat.row, { ...line, seats: isAtStart ? [added, ...line.seats] : [...line.seats, added] });
+  return replace(drawing, [{ ...block, lines, marks: { ...block.marks, [seat.row]: marks } }]);
+}

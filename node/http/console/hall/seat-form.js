@@ -1,0 +1,41 @@
+// The form for the selected seats.
+
+/** @import { Binding, Fields } from "./fields.js" */
+import { bar, button, h } from "../dom.js";
+import { icon } from "../icons.js";
+import { t } from "../text.js";
+import { replace } from "./arrange.js";
+import { group, pair } from "./fields.js";
+import { bandField } from "./item-form.js";
+import { rowOf } from "./layout.js";
+import { blockOf, extendRow, mark, paint } from "./marks.js";
+import { deleteSelection } from "./tools.js";
+
+/** @param {import("./state.js").State} state @param {Fields} fields */
+export function seatForm(state, fields) {
+  /** @param {"type" | "restricted" | "blocked" | "aisle" | "number"} name @param {unknown} mixed @returns {Binding<any>} */
+  const property = (name, mixed = false) => ({
+    get: () => (state.seats.every((seat) => seat[name] === state.seats[0][name]) ? state.seats[0][name] : mixed),
+    set: (value, gesture) => state.edit(mark(state.drawing, state.seats, { [name]: value }), gesture),
+  });
+  /** @type {Binding<string>} */
+  const rowName = {
+    get: () => rowOf(state.drawing.items, state.seats[0])?.label ?? "",
+    set(label, gesture) {
+      const block = blockOf(state.drawing, state.seats[0]);
+      if (block.kind !== "table") state.edit(replace(state.drawing, [{ ...block, rowNames: { ...block.rowNames, [state.seats[0].row]: label } }]), gesture);
+    },
+  };
+  const [isOne, { kind }] = [state.seats.length === 1, blockOf(state.drawing, state.seats[0])];
+  return group("",
+    h("h3", {}, fields.live(() => t("hall.selected", { count: state.seats.length }))),
+    isOne && pair(kind !== "table" && fields.text(t("hall.rowName"), rowName, { maxlength: 20 }), fields.text(t("hall.seatNumber"), property("number"), { maxlength: 20 })),
+    pair(bandField(state, fields, () => state.seats.map(({ band }) => band), (band) => state.edit(paint(state.drawing, state.seats, band))),
+      fields.choice(t("hall.type"), property("type", "mixed"), ["", "wheelchair", "companion"].map((type) => [type, t(`hall.seat.${type || "ordinary"}`)]))),
+    h("div", {},
+      fields.check(t("hall.seat.restricted"), property("restricted")),
+      fields.check(t("hall.seat.blocked"), property("blocked")),
+      kind !== "table" && fields.check(t("hall.seat.aisle"), property("aisle"))),
+    bar(isOne && kind === "imported" && button([icon("plus"), t("hall.extend")], () => state.edit(extendRow(state.drawing, state.seats[0])), "small"),
+      button([icon("trash"), t("delete")], () => deleteSelection(state), "small")));
+}

@@ -1,0 +1,122 @@
+// Saved halls: their list, the ways to start a new one, and the way into the editor.
+
+/** @import { Draft } from "../hall/drafts.js" */
+/** @import { Plan } from "../hall/from-plan.js" */
+import { get, newKey, send, withQuery } from "../api.js";
+import { ask, problemBox, submit, tell } from "../ask.js";
+import { badge, callout, empty, iconButton, panel } from "../components.js";
+import { bar, button, fill, h, input, link, quiet } from "../dom.js";
+import { capacity } from "../hall/describe.js";
+import { Drafts } from "../hall/drafts.js";
+import { editor } from "../hall/editor.js";
+import { NAME_MAX } from "../hall/fields.js";
+import { fromPlan } from "../hall/from-plan.js";
+import { totals } from "../hall/review.js";
+import { hallPath, loadHall, storeHall } from "../hall/saving.js";
+import { TEMPLATES } from "../hall/templates.js";
+import { thumbnail } from "../hall/thumbnail.js";
+import { icon } from "../icons.js";
+import { importSeatList } from "../imports/dialog.js";
+import { hallPreview } from "../seat-map.js";
+import { soleOrganiser } from "../setup/organiser.js";
+import { detail, t } from "../text.js";
+
+/** @type {{hall: Draft, warnings: string[]} | undefined} An import on its way to the editor. It may be too large for a draft. */
+let imported;
+
+/** @param {string} name */
+const template = (name) => ({ ...TEMPLATES[name]((word) => t(`hall.word.${word}`)), name: t(name === "empty" ? "hall.new" : `hall.template.${name}`) });
+
+/** @param {Page} page */
+export function open(page) {
+  const [id] = page.parts;
+  if (!id) return list(page);
+  return id === "new" ? starts(page) : edit(page, id);
+}
+
+/** @param {Page} page @param {string} id */
+async function edit(page, id) {
+  const organiser = await soleOrganiser(page.session, page.signal);
+  if (imported?.hall.id === id) {
+    const { hall, warnings } = imported;
+    imported = undefined;
+    const listed = h("details", {}, h("summary", {}, t("hall.import.warnings", { count: warnings.length })), warnings.map((warning) => h("p", {}, detail(warning))));
+    return [warnings.length > 0 && callout("warn", listed), editor(page, { ...hall, organiser }, {})];
+  }
+  const draft = new Drafts(page.session).get(id);
+  const hall = await loadHall(id, page.signal).catch((error) => {
+    if (error.reason !== "UNKNOWN_HALL") throw error;
+    if (Object.hasOwn(TEMPLATES, page.params.template)) return { id, version: 0, organiser, drawing: template(page.params.template) };
+    return draft ?? Promise.reject(error);
+  });
+  return editor(page, draft ?? hall, { base: hall === draft ? undefined : hall.drawing, isRestored: Boolean(draft) });
+}
+
+/** @param {Page} page */
+function starts({ heading, params: { then }, signal }) {
+  heading({ title: t("hall.new"), subtitle: t("hall.new.hint"), back: [t("page.halls"), "#/halls"] });
+  /** @param {Plan} plan @param {string[]} warnings */
+  function openPlan(plan, warnings = []) {
+    if (signal.aborted) return;
+    const drawing = fromPlan({ ...plan, name: plan.name.trim() || t("hall.new") }, t("hall.word.standard"));
+    imported = { hall: { id: newKey(), version: 0, organiser: "", drawing }, warnings };
+    location.hash = withQuery(`#/halls/${imported.hall.id}`, { then });
+  }
+  const [chooser, outcome] = [h("input", { type: "file", accept: ".json,.toml", hidden: true }), h("div")];
+  const choose = button([icon("file"), t("hall.import.plan")], () => chooser.click());
+  chooser.onchange = async () => {
+    const file = chooser.files?.[0];
+    if (!file) return;
+    choose.ariaBusy = "true";
+    await send("POST", withQuery("/v1/plans/convert", { name: file.name.replace(/\.\w+$/, "") }), file)
+      .then(({ plan, warnings }) => openPlan(plan, warnings)).catch((error) => fill(outcome, problemBox(error, null)));
+    [choose.ariaBusy, chooser.value] = [null, ""];
+  };
+  const cards = Object.keys(TEMPLATES).map((name) => {
+    const drawing = template(name);
+    return h("li", {}, link([thumbnail(async () => drawing, signal), h("strong", {}, t(`hall.template.${name}`)), h("small", {}, capacity(totals(drawing.items)))],
+      withQuery(`#/halls/${newKey()}`, { template: name, then })));
+  });
+  const actions = [choose, button([icon("sheet"), t("hall.import.list")], () => importSeatList((plan) => openPlan(plan)))];
+  return [h("ul", { class: "hall-cards" }, cards), panel({ title: t("hall.import"), icon: "upload", hint: t("hall.import.hint"), actions }, chooser, outcome)];
+}
+
+/** @param {Page} page @param {Api["HallSummary"] | undefined} saved @param {Draft | undefined} draft */
+function hallCard({ session, signal, reload }, saved, draft) {
+  const [id, name] = [saved?.hall_id ?? draft?.id ?? "", saved?.name ?? draft?.drawing.name ?? ""];
+  const load = async () => (saved || !draft ? loadHall(id, signal) : draft);
+  const preview = async () => tell(name, h("div", { class: "wide" }, await hallPreview(`${hallPath(id)}/layout`, signal).catch((error) => problemBox(error, null))));
+  const copy = () => ask(t("hall.duplicate"), input(t("hall.name"), "name", { required: true, maxlength: NAME_MAX, value: t("hall.copy", { name }) }), async (given, key) => {
+    const { organiser, drawing } = await load();
+    await storeHall({ id: key, version: 0, organiser, drawing: { ...drawing, name: given.name } });
+    await reload();
+  });
+  const remove = () => ask(t("hall.delete", { name }), quiet(t("hall.delete.hint")), async (_, key) => {
+    if (saved) await send("DELETE", hallPath(id), undefined, key);
+    new Drafts(session).discard(id);
+    await reload();
+  }, submit(t("delete"), "danger"));
+  const hasPlaces = saved && saved.seats + saved.standing > 0;
+  return h("li", {},
+    link([
+      thumbnail(async () => (await load()).drawing, signal), h("strong", {}, name), draft && badge(t("hall.unsaved"), "warn"),
+      h("small", {}, !session.organiser && saved?.organiser && `${saved.organiser} · `, capacity(saved ?? totals(draft?.drawing.items ?? []))),
+    ], `#/halls/${id}`),
+    bar(hasPlaces && [link(t("hall.use"), `#/new?hall=${id}`, "button small"), iconButton("eye", t("hall.preview", { name }), preview)],
+      saved && iconButton("copy", t("hall.duplicate.named", { name }), copy), iconButton("trash", t("hall.delete", { name }), remove)));
+}
+
+/** @param {Page} page */
+async function list(page) {
+  /** @type {{halls: Api["HallSummary"][]}} */
+  const { halls } = await get("/v1/halls", page.signal);
+  const drafts = new Drafts(page.session).all();
+  const cards = [
+    ...drafts.filter(({ id }) => !halls.some(({ hall_id }) => hall_id === id)).map((draft) => hallCard(page, undefined, draft)),
+    ...halls.map((hall) => hallCard(page, hall, drafts.find(({ id }) => id === hall.hall_id))),
+  ];
+  const create = link([icon("plus"), t("hall.new")], "#/halls/new", "button primary");
+  if (!cards.length) return empty("seat", t("hall.none"), t("hall.list.hint"), create);
+  page.heading({ subtitle: t("hall.list.hint"), actions: create });
+  return h("ul", { class: "hall-cards saved" }, cards);
+}
