@@ -1,8 +1,9 @@
 // Gives the console the organiser's name, logo and colour.
 
-import { get } from "./api.js";
+import { get, withQuery } from "./api.js";
 import { fill, h } from "./dom.js";
 import { icon } from "./icons.js";
+import { soleOrganiser } from "./setup/organiser.js";
 
 /** @typedef {number[]} Colour Red, green and blue, from 0 to 255. */
 
@@ -58,6 +59,9 @@ function show({ name, color, logo_id }) {
 
 /** Shows the branding of the session's organiser, or Onsale's own if there is none. @param {Api["Session"] | null} session */
 export async function showBranding(session) {
-  const profile = session?.rights.includes("events:read") ? await get("/v1/profile", AbortSignal.timeout(5000)).catch(() => ({})) : {};
-  show({ ...profile, name: profile.name || session?.organiser });
+  if (!session?.rights.includes("events:read")) return show({});
+  const signal = AbortSignal.timeout(5000);
+  const organiser = await soleOrganiser(session, signal);
+  const profile = await get(withQuery("/v1/profile", { organiser }), signal).catch(() => ({}));
+  show({ ...profile, name: profile.name || organiser });
 }

@@ -1,15 +1,14 @@
-// An event's details: what the catalogue shows of it, its rules and quotas, its blocked seats, and its end.
+// An event's details: what the catalogue shows of it, its rules and quotas, and its end.
 
 import { get, send, stepKey } from "../api.js";
 import { action, ask, form, notify, partly, submit, tell } from "../ask.js";
 import { panel } from "../components.js";
 import { copy, organiserField, zoneField } from "../create.js";
-import { bar, button, card, check, field, h, input, link, quiet } from "../dom.js";
+import { bar, button, check, field, h, input, link, quiet } from "../dom.js";
 import { icon } from "../icons.js";
 import { uploadPicture } from "../picture.js";
 import { leaveTestMode } from "../setup/test-mode.js";
-import { table } from "../table.js";
-import { clockAt, dated, detail, language, momentOf, money, number, t } from "../text.js";
+import { clockAt, dated, detail, language, momentOf, money, t } from "../text.js";
 
 const TIMES = /** @type {const} */ (["starts_at", "ends_at"]);
 
@@ -132,20 +131,6 @@ function rulesCard(page) {
 }
 
 /** @param {Page} page */
-async function blockedCard({ path, signal, may, reload }) {
-  /** @type {Api["Blocked"]} */
-  const { purposes, seats } = await get(`${path}/blocked`, signal);
-  const rows = purposes.map(({ purpose, seats, places = [] }) => [
-    h("span", {}, purpose, h("small", {}, places.slice(0, 10).map(({ name }) => name).join(", "), places.length > 10 && " …")), number(seats),
-    may("events:manage") && action(t("unblock", { count: seats }), (key) => send("POST", `${path}/unblock`, { purpose }, key).then(reload)),
-  ]);
-  const block = () => ask(t("block.named"), [input(t("column.places"), "names", { required: true }, t("block.named.hint")), input(t("block.purpose"), "purpose", { required: true })],
-    ({ names, purpose }, key) => send("POST", `${path}/block`, { names: names.split(/[,，;]/).filter((name) => name.trim()), purpose }, key).then(reload));
-  return card(`${t("seat.blocked")}: ${number(seats)}`, rows.length > 0 && table(t("seat.blocked"), [t("block.purpose"), `#${t("column.places")}`, ""], rows),
-    may("events:manage") && bar(button(t("block.named"), block)));
-}
-
-/** @param {Page} page */
 async function fateCard(page) {
   const { path, event, may, signal } = page;
   /** @type {Api["Returns"]} */
@@ -177,5 +162,5 @@ async function fateCard(page) {
 export async function open(page) {
   return h("div", { class: "split" },
     listingCard(page),
-    h("div", { class: "stack" }, await fateCard(page), rulesCard(page), await blockedCard(page)));
+    h("div", { class: "stack" }, await fateCard(page), rulesCard(page)));
 }

@@ -47,13 +47,12 @@ function illustration() {
   return svg("svg", { viewBox: "-150 0 300 195", "aria-hidden": "true" }, svg("path", { d: "M-56 4h112v22q-56 32-112 0z", opacity: 0.25 }), seats);
 }
 
-/** @param {Api["Session"]} session */
-function welcome(session) {
+function welcome() {
   const steps = [["seat", "hall"], ["calendar", "dates"], ["shop", "sell"]].map(([name, step]) =>
     h("li", {}, h("span", { class: "emblem" }, icon(name)), h("span", {}, h("b", {}, t(`welcome.${step}`)), h("small", {}, t(`welcome.${step}.hint`)))));
   return [
     h("section", { class: "card welcome" }, h("div", { class: "stack" }, h("h2", {}, t("welcome")), h("ol", {}, steps)), illustration()),
-    panel({ title: t("home.start") }, starts(session, true)),
+    panel({ title: t("home.start") }, starts()),
   ];
 }
 
@@ -66,10 +65,10 @@ function salesPanel(order, { events, total }) {
 
 /** @param {Page} page */
 export async function open(page) {
-  const { signal, may, session } = page;
+  const { signal, may } = page;
   /** @type {Api["CataloguePage"]} */
   const { total } = await get("/v1/catalogue?page_size=1", signal);
-  if (total === 0) return may("events:manage") ? welcome(session) : empty("calendar", t("home.none"), t("home.none.staff"));
+  if (total === 0) return may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"));
   const [attention, sales, calm] = [h("div", { class: "stack live" }), h("div", { class: "stack live" }), h("span", { class: "live" })];
   page.heading({ subtitle: calm, actions: newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {

@@ -2,14 +2,20 @@
 
 import { get, getUnless, now, send } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
+import { panel, stats } from "../components.js";
 import { rehearse } from "../create.js";
 import { curve } from "../curve.js";
 import { bar, button, card, field, figures, fill, h, link, quiet, refill, select } from "../dom.js";
 import { SOLD, STATES } from "../hall.js";
 import { blocking, houseSeats } from "../house-seats.js";
+import { icon } from "../icons.js";
+import { repeat } from "../live.js";
 import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
-import { duration, moment, number, t, time } from "../text.js";
+import { records } from "../table.js";
+import { decimal, duration, moment, number, t, time } from "../text.js";
 
+/** The revenue report reads all orders, so it is not live. */
+const REVENUE_MS = 15000;
 const REST = "#9aa1ac";
 /** From sold first to sold last. */
 const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
@@ -43,16 +49,17 @@ function colouring(by, { hall }, { runs }) {
 function phaseButtons(page, phase, hasRoom) {
   const { may, path, event } = page;
   /** @param {string} verb @param {string} [look] */
-  const at = (verb, look) => action(t(`sale.${verb}`), async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))), look);
+  const at = (verb, look) => action([icon(verb === "pause" ? verb : "play"), t(`sale.${verb}`)],
+    async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))), look);
   /** @param {string} verb */
   const confirmed = (verb) => button(t(`sale.${verb}`), () =>
     ask(t(`sale.${verb}`), quiet(t(`sale.${verb}.hint`)), (_, key) => send("POST", `${path}/${verb}`, undefined, key), submit(t(`sale.${verb}`), "danger")));
   return [
-    may("events:manage") && phase === "announced" && !hasRoom && at("open", "primary"),
+    may("events:manage") && phase === "announced" && !hasRoom && link([icon("play"), t("sale.open")], `${page.href}/checklist`, "button primary"),
     may("sales:pause") && phase === "open" && at("pause"),
     may("sales:pause") && phase === "paused" && at("resume", "primary"),
     may("events:manage") && (phase === "open" || phase === "paused") && confirmed("close"),
-    may("events:manage") && phase === "closed" && event.test_mode && confirmed("reopen"),
+    may("events:manage") && phase === "closed" && event.test_mode && !event.cancelled && confirmed("reopen"),
     may("events:manage") && event.test_mode && !hasRoom && rehearse(page),
   ];
 }
@@ -89,15 +96,30 @@ export async function open(page) {
   /** @param {number} at */
   const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
   const [soldCurve, waitingCurve] = [curve(t("places.sold"), { x }), curve(t("queue.waiting"), { x })];
-  const waitingCard = Object.assign(card(t("page.queue"), room, waitingCurve.element), { hidden: true });
+  const waitingCard = Object.assign(panel({ title: t("page.queue"), icon: "users" }, room, waitingCurve.element), { hidden: true });
   /** @type {Api["Queue"] | null} */
-  let queue = await getUnless("NO_ROOM", `${path}/queue`, signal);
+  let queue = event.has_waiting_room ? await getUnless("NO_ROOM", `${path}/queue`, signal) : null;
+  let [revenue, revenueRevision] = ["–", -1];
+
+  async function readRevenue() {
+    const { revision } = event;
+    if (revision === revenueRevision) return;
+    /** @type {Api["Table"]} */
+    const report = await get(`${path}/reports/channels`, signal);
+    const [{ total, currency }] = records(report, [report.totals]);
+    [revenue, revenueRevision] = [currency ? decimal(total, currency) : "–", revision];
+    show();
+  }
 
   function show() {
     const { seats, orders, phase } = event;
-    fill(counts, figures([
-      [t("places.sold"), number(seats.sold)], [t("places.held"), number(seats.held)], [t("places.free"), number(seats.free)],
-      [t("places.blocked"), number(seats.blocked)], [t("column.orders"), number(orders)],
+    fill(counts, stats([
+      ...(may("money:read") ? [{ label: t("overview.revenue"), value: revenue, icon: "money" }] : []),
+      { label: t("places.sold"), value: number(seats.sold), icon: "ticket" },
+      { label: t("places.free"), value: number(seats.free), icon: "seat" },
+      { label: t("places.held"), value: number(seats.held), icon: "clock" },
+      { label: t("places.blocked"), value: number(seats.blocked), icon: "lock" },
+      { label: t("column.orders"), value: number(orders), icon: "receipt" },
     ]));
     refill(actions, [phase, Boolean(queue)], () => phaseButtons(page, phase, Boolean(queue)));
   }
@@ -123,13 +145,17 @@ export async function open(page) {
     },
   });
   show();
+  page.heading({ actions });
+  if (may("money:read")) repeat(signal, REVENUE_MS, () => readRevenue().catch(() => {}));
   await recolour();
   return [
     event.note && h("p", { class: "note" }, event.note),
-    h("div", { class: "bar spread" }, counts, actions),
+    counts,
     h("div", { class: "split" },
       card(null, h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning), map.element, picking?.element),
-      h("div", { class: "stack" }, card(t("places.sold"), h("div", { class: "live" }, soldCurve.element), may("money:read") && link(t("page.reports"), `${page.href}/reports`)),
+      h("div", { class: "stack" },
+        panel({ title: t("report.sales"), icon: "chart", actions: may("money:read") && link([t("page.reports"), icon("right")], `${page.href}/reports`, "button ghost small") },
+          h("div", { class: "live" }, soldCurve.element)),
         waitingCard, map.hall.size > 0 && houseSeats(page, map))),
   ];
 }

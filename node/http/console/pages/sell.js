@@ -1,8 +1,9 @@
 // The counter. Whatever is in the cart is held, so its price is the one that will be charged. The sale is noted in the tab
 // before it is sent: after a reload it is asked for again under the same key, and happens once.
 
-import { Problem, get, getUnless, newKey, send } from "../api.js";
+import { Problem, get, newKey, send } from "../api.js";
 import { form, isUnknown, ofRetry, problemBox, submit } from "../ask.js";
+import { empty, iconButton } from "../components.js";
 import { rehearse } from "../create.js";
 import { bar, button, card, field, fill, h, input, link, quiet, select } from "../dom.js";
 import { FREE } from "../hall.js";
@@ -23,7 +24,7 @@ function sold(page, tariff, order) {
     h("div", { class: "bar unprinted" }, next, button(t("print"), () => print()), link(t("sell.order"), `${page.href}/orders/${order.order_id}`, "button"),
       page.event.test_mode && [
         button(t("sell.scan"), () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`))),
-        page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/", "button")],
+        page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/new", "button")],
       ]));
 }
 
@@ -48,10 +49,10 @@ export async function open(page) {
   /** @type {Api["Tariff"]} */
   const tariff = await get(`${path}/tariff`, signal);
   if (sessionStorage.getItem(path)) return sold(page, tariff, await settle(path, true));
-  if (await getUnless("NO_ROOM", `${path}/queue`, signal)) return card(t("problem.QUEUE_REQUIRED"), bar(link(t("page.queue"), `${page.href}/queue`, "button")));
+  if (page.event.has_waiting_room) return empty("users", t("problem.QUEUE_REQUIRED"), null, link(t("page.queue"), `${page.href}/queue`, "button"));
   if (page.event.phase !== "open") {
     page.follow([], { event: ({ phase }) => phase === "open" && page.reload() });
-    return card(t("sell.shut"), quiet(t(`sell.shut.${page.event.phase}`)), bar(link(t("page.now"), page.href, "button")));
+    return empty("ticket", t("sell.shut"), t(`sell.shut.${page.event.phase}`), link(t("page.now"), page.href, "button"));
   }
 
   /** @type {Api["Cart"] | null} */
@@ -150,7 +151,7 @@ export async function open(page) {
     const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
     const onchange = () => change((all) => all.map((place, other) => (other === find(all) ? { ...place, type: type.value } : place)));
     const type = select({ "aria-label": `${t("column.ticket_type")} ${name}`, onchange }, types, mine.type);
-    const remove = Object.assign(button("×", () => change((all) => all.filter((_, other) => other !== find(all)))), { ariaLabel: t("sell.remove", { name }) });
+    const remove = iconButton("close", t("sell.remove", { name }), () => change((all) => all.filter((_, other) => other !== find(all))));
     return h("div", { class: "item" },
       h("div", { class: "bar" }, h("strong", { class: "grow" }, name), types.length > 1 && type, remove),
       reason && h("p", { class: "house-reason" }, t("house.seat", { reason })),
