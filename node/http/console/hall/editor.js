@@ -11,7 +11,7 @@ import { table } from "../table.js";
 import { t } from "../text.js";
 import { capacity, findingText, itemName, seatDetails } from "./describe.js";
 import { SEATS_MAX } from "./drawing.js";
-import { Fields } from "./fields.js";
+import { Fields, NAME_MAX } from "./fields.js";
 import { boxOf } from "./geometry.js";
 import { inspector } from "./inspector.js";
 import { followKeyboard } from "./keyboard.js";
@@ -70,14 +70,14 @@ function reviewButton(view) {
   return element;
 }
 
-/** @param {Page} page @param {View} view @param {Saving} saving */
-function saveButton({ params: { then }, signal }, view, saving) {
+/** @param {View} view @param {Saving} saving @param {string} [then] The address to continue at. */
+function saveButton(view, saving, then) {
   const next = then?.startsWith("#/") ? then.split("?") : undefined;
   function proceed() {
-    if (next && !signal.aborted) location.hash = withQuery(next[0], { ...Object.fromEntries(new URLSearchParams(next[1])), hall: saving.hall.id });
+    if (next && !saving.page.signal.aborted) location.hash = withQuery(next[0], { ...Object.fromEntries(new URLSearchParams(next[1])), hall: saving.hall.id });
   }
   function resolveConflict() {
-    const name = t("hall.copy", { name: view.state.drawing.name });
+    const name = t("hall.copy", { name: view.state.drawing.name.slice(0, NAME_MAX) });
     dialog(t("hall.conflict"), (close) => [quiet(t("hall.conflict.hint")), bar(
       action(t("hall.conflict.copy"), (key) => saving.saveCopy(name, key).then(close).then(proceed), "primary"),
       action(t("hall.conflict.overwrite"), () => saving.overwrite().then(close).then(proceed)),
@@ -85,6 +85,8 @@ function saveButton({ params: { then }, signal }, view, saving) {
   }
   const save = () => saving.save().then(proceed, (error) => (error.reason === "HALL_CHANGED" ? resolveConflict() : Promise.reject(error)));
   return action(t(next ? "hall.save.continue" : "hall.save"), async () => {
+    const invalid = document.querySelector(".hall-editor [aria-invalid]");
+    if (invalid instanceof HTMLElement) return invalid.focus();
     if (saving.isSaved) return proceed();
     if (!review(view.state.drawing).length) return save();
     dialog(t("hall.findings"), (close) =>
@@ -130,9 +132,11 @@ export function editor(page, hall, { base, isRestored }) {
   const saving = new Saving(page, state, hall, base);
   const view = new View(h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }), state, page.signal);
   const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((way) => iconButton(way, t(`hall.${way}`), () => state[way]()));
-  const [save, use, notice] = [saveButton(page, view, saving), link(t("hall.use"), "#/new", "button"), h("div", {}, isRestored && restoredNotice(page, saving))];
+  const [save, use, notice] = [saveButton(view, saving), link(t("hall.use"), "#/new", "button"), h("div", {}, isRestored && restoredNotice(page, saving))];
   const organiser = input(t("event.organiser"), "organiser", { maxlength: 200, value: hall.organiser, oninput: (/** @type {any} */ event) => (saving.hall.organiser = event.target.value.trim()) });
+  const status = h("span", { role: "status" }, fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved")));
   fields.watch(() => {
+    status.className = `badge ${saving.isSaved ? "good" : "warn"}`;
     undo.ariaDisabled = String(!state.past.length);
     redo.ariaDisabled = String(!state.future.length);
     organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
@@ -150,12 +154,11 @@ export function editor(page, hall, { base, isRestored }) {
   page.heading({
     title: fields.live(() => state.drawing.name),
     back: [t("page.halls"), "#/halls"],
-    badges: h("span", { class: "badge", role: "status" }, fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved"))),
-    actions: [use, button([icon("download"), t("hall.export")], () => exportPlan(state.drawing)), save],
+    badges: status,
+    actions: [use, button([icon("download"), t("hall.export")], () => exportPlan(state.drawing)), page.params.then ? saveButton(view, saving, page.params.then) : save],
   });
   const name = fields.text(t("hall.name"), { get: () => state.drawing.name, set: (text, gesture) => state.edit({ ...state.drawing, name: text }, gesture) }, { required: true });
   const about = h("div", { class: "hall-about" }, name, organiser);
-  fields.watch(() => (about.hidden = state.tool !== "select" || state.items.length > 0));
   return [notice, h("div", { class: "workspace hall-editor" },
     h("div", { class: "hall-top" }, addButtons(view), h("div", { class: "hall-history" }, undo, redo, iconButton("keyboard", t("hall.keys"), showKeys))),
     toolButtons(view, fields), drawingArea(view, fields), h("div", { class: "hall-side" }, about, inspector(view)))];

@@ -43,7 +43,7 @@ export class Fields {
       fill(note, error || hint);
     };
     const show = () => {
-      if (this.#typing === control || control.value === get()) return;
+      if (this.#typing === control || (control.value === get() && !control.ariaInvalid)) return;
       control.value = get();
       if (control.ariaInvalid) explain();
     };

@@ -35,7 +35,7 @@ function nextSeat({ drawing, cursor, tool }, key) {
 function onSeats(view, { key, shiftKey, altKey }) {
   const { state, state: { cursor, tool } } = view;
   const sweeps = shiftKey && TOOLS[tool].sweeps;
-  if (key in ARROWS && altKey) state.edit(shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }), "shift");
+  if (key in ARROWS && altKey) state.edit(shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }), `shift ${state.seats.map(({ item, row, column }) => [item, row, column])}`);
   else if (key in ARROWS || key in PAGES || key === "Home" || key === "End") {
     const next = nextSeat(state, key);
     state.set({ cursor: next });

@@ -92,7 +92,7 @@ function hallCard({ session, signal, reload }, saved, draft) {
     await reload();
   });
   const remove = () => ask(t("hall.delete", { name }), quiet(t("hall.delete.hint")), async (_, key) => {
-    if (saved) await send("DELETE", hallPath(id), undefined, key);
+    if (saved) await send("DELETE", hallPath(id), undefined, key).catch((error) => error.reason === "UNKNOWN_HALL" || Promise.reject(error));
     new Drafts(session).discard(id);
     await reload();
   }, submit(t("delete"), "danger"));
