@@ -84,6 +84,8 @@ export class Labels {
     const [step, size] = [Math.max(11, spacing * 0.85), Math.max(9, spacing * 0.38)].map((pixels) => pixels * devicePixelRatio);
     for (const { label, first, seats } of hall.rows) {
       const last = first + seats.length - 1;
+      // A table has its own label.
+      if (seats.length > 3 && Math.hypot(hall.x[last] - hall.x[first], hall.y[last] - hall.y[first]) < hall.pitch * 2.6) continue;
       const ends = [[first, Math.min(last, first + 1)], [last, last - 1]];
       for (const [end, neighbour] of ends.slice(0, this.isAbove && seats.length > 4 ? 2 : 1)) {
         const [x, y] = this.painter.at(end);

@@ -64,6 +64,7 @@ pub(super) fn convert(
     report.sections = made.len() as u32;
     report.categories = categories.layout.len() as u32;
     report.blocked = blocked.len() as u32;
+    let (stage, shapes) = shapes::shapes(plan, &report.stage, &mut warnings);
     report.warnings = warnings.listed();
     report.warnings_left_out = warnings.left_out;
     let (sections, plans) = made.into_iter().unzip();
@@ -72,7 +73,6 @@ pub(super) fn convert(
         y: plan.size.height,
     };
     let size = size.rounded();
-    let (stage, shapes) = shapes::shapes(plan, &report.stage);
     Ok(Imported {
         venue: Venue { sections: plans },
         seat_map: SeatMap {

@@ -82,6 +82,7 @@ pub(super) enum Topic {
     SamePosition,
     Category(String),
     Shape,
+    TooManyShapes,
     Colour,
     Field(String),
 }

@@ -65,6 +65,11 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     if !errors.is_empty() {
         return Err(errors);
     }
+    if list.listed == list.rows.len()
+        && let Some(ranges) = cells::counts_as_ranges(lines)
+    {
+        return draw(name, &ranges);
+    }
     if list.zones.is_empty() {
         return Err(of_all("the list has no seats".into()));
     }

@@ -16,7 +16,7 @@ rows = 10
 seats = 24
 first_row = "A"
 aisle_after = 12
-bands = [{ category = "Premium", rows = "A-D" }]
+bands = [{ category = "Premium", seats = "A-D" }]
 wheelchair = "A/1"
 companion = "A/2"`;
 

@@ -5,6 +5,7 @@ use proto::channel::v1::Shape;
 
 use super::super::convention;
 use super::super::model::{Area, Plan, Point, Zone};
+use super::super::report::{Topic, Warnings};
 use super::super::stage::{self, Stage};
 use super::section::REACH_MAX;
 
@@ -14,7 +15,11 @@ const BYTES_MAX: usize = 40 << 10;
 const CORNERS_MAX: usize = 1_000;
 
 /// Returns the stage, unless its position is only assumed, and all other shapes except standing areas.
-pub(super) fn shapes(plan: &Plan, found: &Stage) -> (Option<Shape>, Vec<Shape>) {
+pub(super) fn shapes(
+    plan: &Plan,
+    found: &Stage,
+    warnings: &mut Warnings,
+) -> (Option<Shape>, Vec<Shape>) {
     let shown = stage::shown(plan, found);
     let found = shown.as_ref().unwrap_or(found);
     let centre = Point {
@@ -45,6 +50,8 @@ pub(super) fn shapes(plan: &Plan, found: &Stage) -> (Option<Shape>, Vec<Shape>) 
         } else if bytes + shape.encoded_len() <= BYTES_MAX {
             bytes += shape.encoded_len() + 3;
             shapes.push(shape);
+        } else {
+            warnings.add(Topic::TooManyShapes, || "seat maps show only the first 40 KiB of shapes and labels, so one is left out. Its seats are not affected".into());
         }
     }
     (stage, shapes)
@@ -163,6 +170,8 @@ mod tests {
     fn shapes_are_bounded() {
         let mut plan = theatre();
         plan.zones[1].areas = vec![exit(); 3_000];
+        let report = read(&plan.to_json(), &Options::default()).unwrap().report;
+        assert!(report.warnings[0].contains("40 KiB"));
         let map = SeatMap {
             sections: Vec::new(),
             ..map(&plan)

@@ -108,6 +108,21 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
     })
 }
 
+/// Rewrites a list with one line for each row, if its seat column has the rows' lengths.
+pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
+    let (mut lines, mut rows) = (lines.to_vec(), 0);
+    for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
+        let is_bare = cells[X].is_empty() && cells[ID].is_empty();
+        let count = cells[SEAT]
+            .parse::<u32>()
+            .ok()
+            .filter(|count| is_bare && *count > 1)?;
+        cells[SEAT] = format!("1-{count}");
+        rows += 1;
+    }
+    (rows > 1).then_some(lines)
+}
+
 /// Accepts separators of thousands.
 fn capacity(text: &str) -> Option<u32> {
     let groups = Vec::from_iter(text.split([',', '.', ' ', '\'']));

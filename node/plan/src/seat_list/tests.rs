@@ -65,6 +65,11 @@ fn seats_are_sorted_unless_their_order_is_a_numbering_scheme() {
 }
 
 #[test]
+fn one_number_for_each_row_is_its_length() {
+    assert_eq!(rows("Row,Seats\nA,2\nB,3\n"), ["A: 1 2|", "B: 1 2 3|"]);
+}
+
+#[test]
 fn positions_in_metres_decide_the_neighbours() {
     assert_eq!(
         rows("row;seat;x;y\nA;1;0;0\nA;2;3;0\nA;3;0,5;0\nA;4;3,5;0\n"),

@@ -55,7 +55,6 @@ pub enum Numbering {
 #[serde(deny_unknown_fields)]
 pub struct Band {
     pub category: String,
-    #[serde(alias = "rows")]
     seats: List<String>,
 }
 

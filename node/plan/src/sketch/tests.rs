@@ -124,7 +124,7 @@ fn sections_face_a_stage_and_keep_their_seat_ids() {
 fn section_has_letters_bands_and_wheelchair_places() {
     let map = read(
         "stage = 'Altar'\n[[section]]\nname = 'Nave'\nrows = 3\nseats = 5\nfirst_row = 'y'\nskip_rows = ['Z']\n\
-         numbering = 'odd-even'\naisle_after = [2, 4]\nbands = [{ category = 'Top', rows = 'Y-AA' }]\n\
+         numbering = 'odd-even'\naisle_after = [2, 4]\nbands = [{ category = 'Top', seats = 'Y-AA' }]\n\
          wheelchair = 'Y/5'\ncompanion = ['y/3']",
     )
     .unwrap();
