@@ -8,7 +8,7 @@ use domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleContext, SaleHandle};
-use crate::{admission, outbox_worker, payment_worker, season_coordinator};
+use crate::{admission, import_worker, outbox_worker, payment_worker, season_coordinator};
 
 const LOG_TARGET: &str = "actors::duty";
 
@@ -23,14 +23,17 @@ pub(crate) enum LeaderTask {
     Errands = 4,
     /// Takes season tickets through their other events.
     Seasons = 8,
+    /// Applies or aborts an import.
+    Imports = 16,
 }
 
 impl LeaderTask {
-    const ALL: [LeaderTask; 4] = [
+    const ALL: [LeaderTask; 5] = [
         LeaderTask::Admission,
         LeaderTask::Payments,
         LeaderTask::Errands,
         LeaderTask::Seasons,
+        LeaderTask::Imports,
     ];
 
     fn is_called_for(self, sale: &Sale) -> bool {
@@ -39,6 +42,7 @@ impl LeaderTask {
             LeaderTask::Payments => sale.has_payments_due(),
             LeaderTask::Errands => sale.has_errands(),
             LeaderTask::Seasons => sale.has_seasons_due(),
+            LeaderTask::Imports => sale.desk().imports.current.is_some(),
         }
     }
 
@@ -59,6 +63,10 @@ impl LeaderTask {
             }
             LeaderTask::Payments => {
                 payment_worker::spawn(sale, Arc::clone(&around.providers), supervisor).await
+            }
+            LeaderTask::Imports => {
+                tokio::spawn(import_worker::run(sale, Arc::clone(&around.events)));
+                Ok(())
             }
             LeaderTask::Seasons => {
                 tokio::spawn(season_coordinator::run(sale, Arc::clone(&around.events)));

@@ -34,6 +34,7 @@ mod compat;
 pub mod config;
 pub mod faults;
 pub mod feed;
+pub mod import_worker;
 mod leader_task;
 mod mailbox;
 pub mod metrics;

@@ -109,6 +109,7 @@ pub struct AfterSaleHeader {
     pub room_options: crate::waiting_room::options::RoomOptions,
     /// The earliest time for the next notifications of the waiting list, Unix milliseconds.
     pub waitlist_next_ms: u64,
+    pub imports: crate::import::Imports,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -135,7 +136,7 @@ pub struct Tally {
 }
 
 stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
-    added 3: schedule default_email room_options waitlist_next_ms);
+    added 3: schedule default_email room_options waitlist_next_ms imports);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 

@@ -13,6 +13,7 @@
 //!                            ├─ vault:        encrypted personal data
 //!                            ├─ season:       this event's parts of season tickets
 //!                            └─ waiting_room: the queue, passes and admission rate, if the sale has one
+//!   import:     rows of a file that are staged, and then committed in all their events or in none
 //!   audit_log:  which person asked for which command
 //!   price:      evaluates a price list, for orders
 //!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
@@ -59,6 +60,7 @@ mod id_table;
 mod idempotency;
 pub mod ids;
 mod image;
+pub mod import;
 pub mod invariants;
 pub mod inventory;
 pub mod ledger;

@@ -76,9 +76,22 @@ impl Admin {
     pub async fn redeem(&self, event_id: u64, key: IdempotencyKey, ask: Redeem) -> Answer<Verdict> {
         let mut replica = self.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
-        let claim = match ask.claim_at(event_id, |code| {
+        let mut claim = ask.claim_at(event_id, |code| {
             venue.codes.read(code, self.now_ms(), 0).map(Claim::Code)
-        }) {
+        });
+        // Another system's barcode can look like a number or a name.
+        if !matches!(claim, Ok(Claim::Code(_)))
+            && let Some(text) = ask
+                .code
+                .as_ref()
+                .or(ask.number.as_ref())
+                .or(ask.name.as_ref())
+        {
+            let barcode = domain::import::barcode_key(text);
+            let imported = self.look(&replica, move |sale, _| Claim::imported_in(sale, barcode));
+            claim = imported.await?.map_or(claim, Ok);
+        }
+        let claim = match claim {
             Ok(claim) => claim,
             Err(fault) => return Ok(fault.into()),
         };

@@ -27,7 +27,7 @@ use crate::reports::LOOKED_AT;
 const LEVEL: cluster::level::Level = 3;
 
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
-struct Editing {
+pub(crate) struct Editing {
     event_id: u64,
     target: Target,
     prices: Arc<PriceList>,
@@ -75,7 +75,7 @@ impl Admin {
     }
 
     /// Adds the codes that `make` returns. Without a key, it only reports what it would add.
-    async fn add_codes(
+    pub(crate) async fn add_codes(
         &self,
         editing: Editing,
         key: Option<IdempotencyKey>,
@@ -178,7 +178,7 @@ impl Admin {
         Ok(response)
     }
 
-    async fn edit_codes(
+    pub(crate) async fn edit_codes(
         &self,
         by: &Operator,
         event_id: u64,

@@ -2,7 +2,7 @@
 
 mod file;
 
-pub use self::file::{CodeFile, read_file};
+pub use self::file::{CodeFile, code_in, read_file};
 pub use sheets::BYTES_MAX as FILE_BYTES_MAX;
 
 use domain::price::ID_MAX;

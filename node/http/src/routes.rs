@@ -31,6 +31,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Events", events::rows);
     rows.part("Events", crate::seats::rows);
     rows.part("Events", crate::series::rows);
+    rows.part("Events", crate::imports::rows);
     rows.part("Events", crate::moves::rows);
     rows.part("Events", live::rows);
     rows.part("Halls", crate::halls::rows);
@@ -43,7 +44,6 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Prices", prices::rows);
     rows.part("Prices", crate::terms::rows);
     rows.part("Prices", crate::promo_codes::rows);
-    rows.part("Events", crate::imports::rows);
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
     rows.part("Orders", search::rows);

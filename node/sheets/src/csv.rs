@@ -46,6 +46,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
                 column,
                 text,
                 is_exact: true,
+                is_date: false,
             });
             check_cell_count(cells.len())?;
         }

@@ -1,12 +1,17 @@
 //! Reads the cells of `csv` and `xlsx` files as text, in bounded time and memory. A file's content decides its format.
+//! A `table` finds the header, and gives access to cells by field.
 
 mod csv;
+mod dates;
+mod table;
 mod xlsx;
 
 use std::io;
-use std::rc::Rc;
+use std::sync::Arc;
 
 pub use self::csv::encoding;
+pub use self::dates::from_serial;
+pub use self::table::{Options, Row, Table};
 
 /// The size of the largest file that is read.
 pub const BYTES_MAX: usize = 16 << 20;
@@ -29,9 +34,11 @@ pub struct Cell {
     pub column: u32,
     /// The number of fields in its CSV row, blank ones included. 0 in a workbook.
     pub row_width: u32,
-    pub text: Rc<str>,
+    pub text: Arc<str>,
     /// False if a spreadsheet shows something other than `text`, as for a date, an error or a rounded number.
     pub is_exact: bool,
+    /// Whether a workbook formats it as a date or a time. `text` is then like `2027-02-01 19:30`, or one half of that.
+    pub is_date: bool,
 }
 
 /// Returns the visible sheets that are not blank.
@@ -58,7 +65,7 @@ pub fn column_number(letters: &str) -> Option<u32> {
     is_valid.then(|| digits.fold(0, |number, digit| number * 26 + digit))
 }
 
-fn trimmed(text: &str) -> Rc<str> {
+fn trimmed(text: &str) -> Arc<str> {
     let is_blank =
         |it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{1a}');
     text.trim_matches(is_blank).into()

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Cursor, Read as _};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
-use crate::{Cell, Sheet, check_cell_count, column_number, too_large, trimmed, unsupported};
+use crate::{Cell, Sheet, check_cell_count, column_number, dates, too_large, trimmed, unsupported};
 
 const UNPACKED_BYTES_MAX: u64 = 64 << 20;
 const SHEETS_MAX: usize = 256;
@@ -20,6 +20,16 @@ struct Workbook<'a> {
     archive: ZipArchive<Cursor<&'a [u8]>>,
     bytes_left: u64,
     cells: usize,
+    counts_from_1904: bool,
+}
+
+/// How a cell's style shows a number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Format {
+    /// As digits, padded with zeros to this width.
+    Digits(usize),
+    Date,
+    Other,
 }
 
 enum Tag<'a> {
@@ -39,10 +49,11 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
         archive,
         bytes_left: UNPACKED_BYTES_MAX,
         cells: 0,
+        counts_from_1904: false,
     };
-    let (strings, widths) = (book.shared_strings()?, book.number_widths()?);
+    let (strings, styles) = (book.shared_strings()?, book.styles()?);
     let sheets = book.visible_sheets()?.into_iter().map(|(name, path)| {
-        let cells = book.cells(&path, &strings, &widths)?;
+        let cells = book.cells(&path, &strings, &styles)?;
         Ok(Sheet {
             name,
             cells,
@@ -66,7 +77,11 @@ impl Workbook<'_> {
             }
             Ok(())
         })?;
+        let mut counts_from_1904 = false;
         self.walk("xl/workbook.xml", |name, tag| {
+            if let ("workbookPr", Tag::Open(tag)) = (name, &tag) {
+                counts_from_1904 |= matches!(attribute(tag, "date1904").as_str(), "1" | "true");
+            }
             if let ("sheet", Tag::Open(tag)) = (name, tag)
                 && matches!(attribute(tag, "state").as_str(), "" | "visible")
             {
@@ -81,10 +96,11 @@ impl Workbook<'_> {
             }
             Ok(())
         })?;
+        self.counts_from_1904 = counts_from_1904;
         Ok(sheets)
     }
 
-    fn shared_strings(&mut self) -> io::Result<Vec<Rc<str>>> {
+    fn shared_strings(&mut self) -> io::Result<Vec<Arc<str>>> {
         let (mut strings, mut text) = (Vec::new(), String::new());
         self.walk("xl/sharedStrings.xml", |name, tag| {
             match (name, tag) {
@@ -97,42 +113,49 @@ impl Workbook<'_> {
         Ok(strings)
     }
 
-    /// Returns the width to which each style pads a whole number with zeros, or `None` if it shows more than digits.
-    fn number_widths(&mut self) -> io::Result<Vec<Option<usize>>> {
+    /// Returns the format of each style.
+    fn styles(&mut self) -> io::Result<Vec<Format>> {
         // The built-in formats "General", "0" and "@".
-        let mut formats = BTreeMap::from(["", "0", "1", "49"].map(|id| (id.to_owned(), 0)));
-        let (mut widths, mut is_cell_style) = (Vec::new(), false);
+        let mut formats =
+            BTreeMap::from(["", "0", "1", "49"].map(|id| (id.to_owned(), Format::Digits(0))));
+        formats.extend(dates::built_in_formats().map(|id| (id.to_string(), Format::Date)));
+        let (mut styles, mut is_cell_style) = (Vec::new(), false);
         self.walk("xl/styles.xml", |name, tag| {
             match (name, tag) {
                 ("numFmt", Tag::Open(tag)) => {
                     let (id, format) = (attribute(tag, "numFmtId"), attribute(tag, "formatCode"));
                     if format == "@" || format.eq_ignore_ascii_case("general") {
-                        formats.insert(id, 0);
+                        formats.insert(id, Format::Digits(0));
                     } else if format.len() <= PADDING_MAX && format.bytes().all(|it| it == b'0') {
-                        formats.insert(id, format.len());
+                        formats.insert(id, Format::Digits(format.len()));
+                    } else if dates::is_format(&format) {
+                        formats.insert(id, Format::Date);
                     }
                 }
                 ("cellXfs", tag) => is_cell_style = matches!(tag, Tag::Open(_)),
-                ("xf", Tag::Open(tag)) if is_cell_style => {
-                    widths.push(formats.get(&attribute(tag, "numFmtId")).copied())
-                }
+                ("xf", Tag::Open(tag)) if is_cell_style => styles.push(
+                    formats
+                        .get(&attribute(tag, "numFmtId"))
+                        .copied()
+                        .unwrap_or(Format::Other),
+                ),
                 _ => {}
             }
-            check_cell_count(widths.len())
+            check_cell_count(styles.len())
         })?;
-        Ok(widths)
+        Ok(styles)
     }
 
     fn cells(
         &mut self,
         path: &str,
-        strings: &[Rc<str>],
-        widths: &[Option<usize>],
+        strings: &[Arc<str>],
+        styles: &[Format],
     ) -> io::Result<Vec<Cell>> {
         let (mut cells, before) = (Vec::new(), self.cells);
         let (mut row, mut column, mut style) = (0_u32, 0_u32, 0_usize);
         let (mut kind, mut value) = (String::new(), String::new());
-        let mut formula = None;
+        let (mut formula, counts_from_1904) = (None, self.counts_from_1904);
         self.walk(path, |name, tag| {
             match (name, tag) {
                 ("row", Tag::Open(tag)) => {
@@ -161,18 +184,25 @@ impl Workbook<'_> {
                         (kind, value) = ("e".into(), formula);
                     }
                     let value = trimmed(&std::mem::take(&mut value));
+                    let format = styles.get(style).copied().unwrap_or(Format::Digits(0));
+                    let date = match (kind.as_str(), format) {
+                        ("" | "n", Format::Date) => {
+                            dates::from_serial(&value, counts_from_1904).map(Arc::from)
+                        }
+                        ("d", _) => Some(Arc::clone(&value)),
+                        _ => None,
+                    };
+                    let is_date = date.is_some();
                     let exact = match kind.as_str() {
                         "s" => value
                             .parse()
                             .ok()
                             .and_then(|at: usize| strings.get(at).cloned()),
-                        "str" | "inlineStr" => Some(Rc::clone(&value)),
-                        "" | "n" => {
-                            whole_number(&value, widths.get(style).copied().unwrap_or(Some(0)))
-                        }
+                        "str" | "inlineStr" => Some(Arc::clone(&value)),
+                        "" | "n" => whole_number(&value, format),
                         _ => None,
                     };
-                    let (is_exact, text) = (exact.is_some(), exact.unwrap_or(value));
+                    let (is_exact, text) = (exact.is_some(), exact.or(date).unwrap_or(value));
                     if !text.is_empty() {
                         cells.push(Cell {
                             row,
@@ -180,6 +210,7 @@ impl Workbook<'_> {
                             row_width: 0,
                             text,
                             is_exact,
+                            is_date,
                         });
                     }
                 }
@@ -244,8 +275,10 @@ impl Workbook<'_> {
     }
 }
 
-fn whole_number(value: &str, width: Option<usize>) -> Option<Rc<str>> {
-    let (number, width) = (value.parse::<f64>().ok()?, width?);
+fn whole_number(value: &str, format: Format) -> Option<Arc<str>> {
+    let (Ok(number), Format::Digits(width)) = (value.parse::<f64>(), format) else {
+        return None;
+    };
     let is_exact = number.fract() == 0.0 && number.abs() < EXACT_BELOW;
     is_exact.then(|| format!("{:0width$}", number as i64).into())
 }

@@ -44,6 +44,9 @@ pub struct Listed {
     pub holder: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub medium: String,
+    /// The hash of the barcode with which the ticket was imported, as 16 hexadecimal digits.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub barcode: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub scans: Vec<Passage>,
 }
@@ -100,6 +103,10 @@ impl Listed {
             scans: counted.map(Passage::from).collect(),
             holder: String::new(),
             medium: stub.medium,
+            barcode: match stub.barcode {
+                0 => String::new(),
+                key => format!("{key:016x}"),
+            },
         }
     }
 }

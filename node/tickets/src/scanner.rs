@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use domain::TicketNumber;
 use domain::check_in::{CheckInPolicy, Scan, folded};
+use domain::import::barcode_key;
 use units::text::{encodings, person};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
@@ -22,6 +23,7 @@ pub struct Scanner {
     orders: u32,
     tickets: HashMap<TicketNumber, Listed>,
     marked: BTreeMap<Mark, Vec<TicketNumber>>,
+    imported: HashMap<u64, TicketId>,
 }
 
 /// A folded text by which tickets are found.
@@ -48,9 +50,14 @@ impl Scanner {
             orders: kit.orders,
             tickets: HashMap::with_capacity(kit.tickets.len()),
             marked: BTreeMap::new(),
+            imported: HashMap::new(),
         };
         for listed in kit.tickets {
-            let number = listed.id.parse::<TicketId>().ok()?.number;
+            let id: TicketId = listed.id.parse().ok()?;
+            let number = id.number;
+            if let Ok(key) = u64::from_str_radix(&listed.barcode, 16) {
+                scanner.imported.insert(key, id);
+            }
             let holder = (!listed.holder.is_empty()).then(|| Mark::Holder(folded(&listed.holder)));
             let medium = (!listed.medium.is_empty()).then(|| Mark::Medium(folded(&listed.medium)));
             let similar = person::keys(&listed.holder).into_iter().map(Mark::Similar);
@@ -67,7 +74,14 @@ impl Scanner {
     }
 
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, Fault> {
-        self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code)
+        let own = self.keys.read(code, now_ms, CLOCK_SLACK_S).map(Claim::Code);
+        own.or_else(|fault| {
+            self.imported
+                .get(&barcode_key(code))
+                .copied()
+                .map(Claim::imported)
+                .ok_or(fault)
+        })
     }
 
     /// Judges a passage. The caller stores one that passes, and then calls `note`.

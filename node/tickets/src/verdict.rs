@@ -48,6 +48,29 @@ pub enum Claim {
     Name(String),
 }
 
+impl Claim {
+    /// Returns what another system's barcode proves: as much as the ticket's first code, of either kind.
+    pub fn imported(ticket: TicketId) -> Claim {
+        Claim::Code(crate::Said {
+            ticket: TicketId {
+                generation: 0,
+                ..ticket
+            },
+            kind: 0,
+            is_rotating: true,
+        })
+    }
+
+    /// Looks for another system's barcode in a sale.
+    pub fn imported_in(sale: &domain::Sale, barcode_key: u64) -> Option<Claim> {
+        let number = sale.imported_ticket(barcode_key)?;
+        Some(match sale.ticket(number) {
+            Ok(ticket) => Claim::imported(TicketId::from(&ticket)),
+            Err(_) => Claim::Number(number),
+        })
+    }
+}
+
 impl Verdict {
     pub fn refusal(reason: Reason, advice: impl Into<String>) -> Verdict {
         Verdict {

@@ -2,7 +2,7 @@
 
 use super::{Gathering, Invoice, Lineage, OrderMoney};
 use crate::ids::OrderId;
-use crate::ledger::Account;
+use crate::ledger::{Account, Posted};
 use crate::outcome::SeatRun;
 use crate::price::sum;
 
@@ -37,6 +37,8 @@ pub struct Case {
     pub exchanges: Vec<(u32, OrderId)>,
     /// How often the partner has changed the email address. It outlives an erasure, and an exchange inherits it.
     pub email_changes: u32,
+    /// The shares of an imported order, which are in another system's ledger. An exchange inherits it, without shares.
+    pub imported: Option<Box<Posted>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,7 +85,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage invoices exchanges email_changes);
+    added 1: money lineage invoices exchanges email_changes imported);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

@@ -22,6 +22,8 @@ pub struct TicketRecord {
     pub scans: Vec<Scan>,
     /// The number of the envelope with the recipient's contact. It stays after a refund, to announce a cancellation.
     pub recipient: Option<u32>,
+    /// The key of another system's barcode, or 0. That barcode stands for the ticket's first code.
+    pub barcode: u64,
 }
 
 /// A ticket that is up for resale. It opens no gate meanwhile.
@@ -33,7 +35,7 @@ pub struct Offer {
     pub taker: Option<OrderId>,
 }
 
-stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient);
+stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient barcode);
 stored!(Offer: price taker);
 
 /// The ways to look for tickets beside their numbers.
@@ -45,6 +47,7 @@ pub enum Mark {
     Offered,
     /// With a scan that was uploaded.
     Offline,
+    Barcode(u64),
 }
 
 impl Mark {
@@ -65,6 +68,7 @@ impl TicketRecord {
             (!self.medium.is_empty()).then(|| Mark::medium(&self.medium)),
             self.offer.map(|_| Mark::Offered),
             is_offline.then_some(Mark::Offline),
+            (self.barcode != 0).then_some(Mark::Barcode(self.barcode)),
         ];
         marks.into_iter().flatten()
     }

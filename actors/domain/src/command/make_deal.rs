@@ -240,8 +240,10 @@ impl Sale {
         funds.push(Fund { source, amount });
         funds.retain(|fund| fund.amount > 0);
         let (contact, email_changes, referral) = heritage.unwrap_or_default();
+        let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
         self.change_case(order, |case| {
             case.email_changes = email_changes;
+            case.imported = is_imported.then(Box::default);
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
@@ -297,6 +299,7 @@ impl Sale {
                         *stub = TicketRecord {
                             offer: None,
                             scans: Vec::new(),
+                            barcode: 0,
                             ..old
                         }
                     });

@@ -94,6 +94,9 @@ impl Sale {
                     .credits()
                     .chain(money.posted_for_kept.credits()),
             );
+            if let Some(imported) = self.case(order).and_then(|case| case.imported.as_deref()) {
+                amounts.extend(Posted::default().less(imported).credits());
+            }
             amounts.push((Account::Partner { partner }, collected.wrapping_neg()));
         }
         amounts.retain(|(account, _)| account.shares_prices() && *account != Account::Organiser);

@@ -46,6 +46,11 @@ impl Sale {
         self.after_sale.cases.get(order.0)
     }
 
+    /// Returns whether an order was imported, or exchanged for one that was.
+    pub fn is_imported(&self, order: OrderId) -> bool {
+        self.case(order).is_some_and(|case| case.imported.is_some())
+    }
+
     /// Returns the order with this number, counted from 0.
     pub fn nth_order(&self, number: u32) -> Option<OrderId> {
         self.orders.nth(number)

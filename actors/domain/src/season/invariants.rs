@@ -39,6 +39,7 @@ impl Sale {
                 );
             }
         }
+        pinned.extend(self.desk().imports.pinned_holds());
         pinned.sort_unstable();
         let endless = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
         let endless: Vec<_> = endless.map(|hold| (hold.id, hold.partner)).collect();

@@ -159,7 +159,7 @@ impl Sale {
         Ok(seats)
     }
 
-    fn move_deadline(
+    pub(crate) fn move_deadline(
         &mut self,
         held: Earmark,
         deadline_ms: u64,

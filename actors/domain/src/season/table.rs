@@ -93,6 +93,15 @@ impl Sale {
         self.seasons_or_new().put(order, season);
     }
 
+    /// Puts the sale behind the guard for as long as an import may have pinned holds.
+    pub(crate) fn guard_import(&mut self) {
+        if self.desk().imports.current.is_some() {
+            self.seasons_or_new();
+        } else {
+            self.seasons.take_if(|known| known.all().next().is_none());
+        }
+    }
+
     fn seasons_or_new(&mut self) -> &mut Seasons {
         self.seasons.get_or_insert_with(|| {
             Box::new(Seasons {
@@ -130,6 +139,7 @@ impl Sale {
             }
             self.seasons_or_new().put(order, season);
         }
+        self.guard_import();
         let mut is_sound = true;
         self.check_seasons(&mut |_, holds, _| is_sound &= holds);
         is_sound

@@ -254,6 +254,11 @@ fn check_widths(sheet: &Sheet, column: u32, heading: Option<&Cell>) -> Result<()
     )))
 }
 
+/// Returns a cell's code as an entry of `Codes`, or what is wrong with it. A placeholder such as `n/a` is no code.
+pub fn code_in(cell: &Cell) -> Option<Result<(String, String), String>> {
+    (!is_placeholder(cell)).then(|| code(cell))
+}
+
 fn code(cell: &Cell) -> Result<(String, String), String> {
     if !cell.is_exact && cell.text.starts_with('=') {
         return Err("is a formula without a saved result. Recalculate the workbook in a spreadsheet program and save it".into());

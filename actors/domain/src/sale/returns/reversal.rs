@@ -271,8 +271,12 @@ impl Sale {
             self.note_repaid(order, fund, &mut record);
             self.repay(partner, fund);
         }
-        // A shop that asks for a refund pays it as part of that call. Nothing does so at the in-house counter.
-        if partner == PartnerId(0) || record.reason != ReversalReason::Requested {
+        // A shop that asks for a refund pays it as part of that call. Nothing does so at the in-house counter, or for
+        // money that another system collected.
+        if partner == PartnerId(0)
+            || self.is_imported(order)
+            || record.reason != ReversalReason::Requested
+        {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
         }
         self.change_case(order, |case| {

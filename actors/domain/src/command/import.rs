@@ -1,0 +1,148 @@
+//! `Import`: one step of an import. `crate::import` describes the protocol, and `items` what happens to each row.
+
+mod items;
+
+use std::sync::Arc;
+
+use super::Request;
+use super::service::{Served, at_most, served};
+use crate::after_sale::EventStatus;
+use crate::change::Change;
+use crate::ids::SaleId;
+use crate::import::{Import, Item, Step};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+const BATCHES_MAX: usize = 20_000;
+/// Buyers' commands get their turn after this many batches.
+const APPLIED_AT_ONCE: usize = 4;
+const ENDED_MAX: usize = 1_000;
+
+impl Sale {
+    pub(super) fn import(
+        &mut self,
+        request: &Request<'_>,
+        id: u128,
+        step: &Step,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let imports = &self.desk().imports;
+        let current = imports.current.as_ref().filter(|import| import.id == id);
+        let decision = current.map_or_else(|| imports.outcome(id), |import| import.is_committed);
+        let staged = current.map(|import| import.batches.len());
+        match (step, decision, staged) {
+            (Step::Apply, Some(is_committed), Some(_)) => {
+                self.apply_import(request, is_committed, changes)
+            }
+            (Step::Begin { event, home }, None, None) => self.begin_import(id, *event, *home)?,
+            (Step::Begin { .. }, None, Some(_)) => self.change_import(|_| {}),
+            (Step::Stage { batch, items }, None, Some(staged)) => {
+                at_most(*batch as usize, staged.min(BATCHES_MAX))?;
+                if *batch as usize == staged {
+                    self.stage_batch(items, changes);
+                }
+            }
+            (Step::Decide { is_committed }, None, Some(_)) => {
+                self.change_import(|import| import.is_committed = Some(*is_committed));
+            }
+            (Step::Check, None, Some(_)) => return Err(Rejection::ImportUnderWay),
+            (_, Some(true), _)
+            | (
+                Step::Apply
+                | Step::Decide {
+                    is_committed: false,
+                },
+                _,
+                _,
+            ) => {}
+            _ => return Err(Rejection::ImportAborted),
+        }
+        served()
+    }
+
+    pub fn check_no_import(&self) -> Result<(), Rejection> {
+        match self.desk().imports.current {
+            Some(_) => Err(Rejection::ImportUnderWay),
+            None => Ok(()),
+        }
+    }
+
+    /// Stages items in this copy of a sale, and returns the index and the reason of each that an import would refuse.
+    pub fn rehearse_import<'a>(
+        mut self,
+        items: impl Iterator<Item = &'a Item>,
+    ) -> Vec<(usize, Rejection)> {
+        let refused = |(at, item)| Some((at, self.stage_item(item, &mut Vec::new()).err()?));
+        items.enumerate().filter_map(refused).collect()
+    }
+
+    fn begin_import(&mut self, id: u128, event: SaleId, home: SaleId) -> Result<(), Rejection> {
+        self.check_no_import()?;
+        if self.desk().fate == EventStatus::Cancelled {
+            return Err(Rejection::EventCancelled);
+        }
+
+        self.changing = true;
+        self.after_sale.desk.imports.current = Some(Import {
+            id,
+            event,
+            home,
+            heard_at_ms: self.now_ms,
+            is_committed: None,
+            batches: Vec::new(),
+        });
+        self.guard_import();
+        Ok(())
+    }
+
+    fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
+        self.changing = true;
+        if let Some(import) = &mut self.after_sale.desk.imports.current {
+            import.heard_at_ms = self.now_ms;
+            change(import);
+        }
+    }
+
+    fn stage_batch(&mut self, items: &Arc<Vec<Item>>, changes: &mut Vec<Change>) {
+        self.changing = true;
+        let refused = items
+            .iter()
+            .position(|item| self.stage_item(item, changes).is_err());
+        self.change_import(|import| match refused {
+            None => import.batches.push(Arc::clone(items)),
+            Some(at) => {
+                import
+                    .batches
+                    .push(Arc::new(items.iter().take(at).cloned().collect()));
+                import.is_committed = Some(false);
+            }
+        });
+    }
+
+    fn apply_import(
+        &mut self,
+        request: &Request<'_>,
+        is_committed: bool,
+        changes: &mut Vec<Change>,
+    ) {
+        let (mut batches, mut event) = (Vec::new(), SaleId(0));
+        self.change_import(|import| {
+            let count = import.batches.len().min(APPLIED_AT_ONCE);
+            batches.extend(import.batches.drain(..count));
+            event = import.event;
+        });
+        for item in batches.iter().flat_map(|batch| batch.iter()) {
+            if !is_committed || self.commit_item(item, event, changes).is_err() {
+                self.undo_item(request, item, changes);
+            }
+        }
+        let imports = &mut self.after_sale.desk.imports;
+        if let Some(ended) = imports.current.take_if(|import| import.batches.is_empty()) {
+            if imports.ended.len() >= ENDED_MAX {
+                imports.ended.remove(0);
+            }
+            imports.ended.push((ended.id, is_committed));
+            self.guard_import();
+        }
+    }
+}

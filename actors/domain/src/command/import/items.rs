@@ -1,0 +1,309 @@
+//! Stages, commits and undoes the items of an import.
+
+use crate::after_sale::{Mark, OutboxTopic, ROWS_MAX};
+use crate::bounds::PINNED_MS;
+use crate::change::{Change, SeatState};
+use crate::command::service::{at_most, short};
+use crate::command::{CategoryChoice, HoldLine, PlaceHold, Request};
+use crate::hold::Hold;
+use crate::ids::{BuyerId, OrderId, SaleId, SeatRef};
+use crate::import::{ImportedOrder, Item, Places};
+use crate::ledger::{Account, Cause};
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::price::{AMOUNT_MAX, Paid, Price, TICKETS_MAX};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::season::{Season, Standing, Terms, first_and_others};
+use crate::seating::Closed;
+use crate::ticket::TicketNumber;
+use crate::vault::Origin;
+
+impl Sale {
+    /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
+    pub fn imported_ticket(&self, barcode_key: u64) -> Option<TicketNumber> {
+        self.marked(Mark::Barcode(barcode_key), TicketNumber::default())
+            .next()
+    }
+
+    pub fn is_seat_available(&self, seat: SeatRef) -> bool {
+        self.seating.check_free(&[seat]).is_ok()
+    }
+
+    pub fn is_seat_blocked(&self, seat: SeatRef) -> bool {
+        self.seating.check_blocked(&[seat]).is_ok()
+    }
+
+    /// Checks an item and takes its seats, or changes nothing.
+    pub(super) fn stage_item(
+        &mut self,
+        item: &Item,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        match item {
+            Item::Order { order } => self.stage_order(order, changes),
+            Item::Holder { holder, .. } => self.check_holder(holder),
+            Item::Voucher { key, amount } => {
+                self.orders.prices().ok_or(Rejection::NoPrices)?;
+                at_most(self.after_sale.vouchers.len(), ROWS_MAX)?;
+                self.check_imported_amount(*amount)?;
+                self.voucher(*key)
+                    .map_or(Ok(()), |_| Err(Rejection::ReferenceInUse))
+            }
+            Item::Block { purpose, seats } => {
+                short([purpose])?;
+                let count = seats
+                    .iter()
+                    .fold(0_usize, |sum, run| sum.saturating_add(run.count.into()));
+                at_most(count, TICKETS_MAX)?;
+                let seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
+                let found = self.seating.check_free(&seats)?;
+                let runs = self.seating.block(found, Some(purpose));
+                self.tell_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
+                Ok(())
+            }
+        }
+    }
+
+    fn check_imported_amount(&self, amount: i64) -> Result<(), Rejection> {
+        if (0..=AMOUNT_MAX).contains(&amount) && self.is_on_step(None, amount) {
+            return Ok(());
+        }
+        Err(Rejection::AmountNotAllowed {
+            most: AMOUNT_MAX.unsigned_abs(),
+        })
+    }
+
+    fn stage_order(
+        &mut self,
+        order: &ImportedOrder,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let _unused = self.orders.check_new(order.id)?;
+        if self.hold(order.hold()).is_some()
+            || self
+                .season(order.id)
+                .is_some_and(|season| !season.is_at_rest())
+        {
+            return Err(Rejection::OrderIdInUse);
+        }
+        if order.tickets.is_empty() {
+            return Err(Rejection::EmptyHold);
+        }
+        at_most(order.tickets.len(), TICKETS_MAX)?;
+        if !order.season.is_empty() {
+            first_and_others(&order.season)?;
+            self.check_room_for_season()?;
+        }
+        if order
+            .tickets
+            .iter()
+            .any(|ticket| self.imported_ticket(ticket.barcode).is_some())
+        {
+            return Err(Rejection::MediumInUse);
+        }
+        self.vault.check_all(order.contact.iter())?;
+        let price = self.imported_price(order)?;
+        let hold = self.passing_hold(order.hold(), BuyerId(0), order.partner, order.channel);
+        let seats = match &order.places {
+            Places::Named { seats } => seats.clone(),
+            Places::Best { section } => {
+                self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?
+            }
+        };
+        let places = self.check_exactly(&hold, &seats)?;
+        self.seating.check_single(&places)?;
+        self.seating.check_whole(&places)?;
+        if places.seats() as usize != order.tickets.len() {
+            return Err(Rejection::UnknownTicket);
+        }
+        let held = self.with_house_seats(&places, changes, |sale, changes| {
+            sale.hold_exactly(hold, &places, price, changes)
+        })?;
+        self.move_deadline(held, PINNED_MS, changes);
+        Ok(())
+    }
+
+    fn imported_price(&self, order: &ImportedOrder) -> Result<Option<Price>, Rejection> {
+        let Some(prices) = self.orders.prices() else {
+            return Ok(None);
+        };
+        let list = &prices
+            .list(order.price_version)
+            .ok_or(Rejection::NoPrices)?
+            .list;
+        let mut tickets = Vec::with_capacity(order.tickets.len());
+        for ticket in &order.tickets {
+            list.types
+                .get(usize::from(ticket.kind))
+                .ok_or(Rejection::UnknownTicketType { at: 0 })?;
+            self.check_imported_amount(ticket.price)?;
+            tickets.push(Paid::new(ticket.kind, ticket.price));
+        }
+        Ok(Some(list.price_plainly(
+            order.price_version,
+            self.now_ms,
+            tickets,
+        )))
+    }
+
+    /// Finds the best available seats without taking them.
+    fn best_imported_seats(
+        &mut self,
+        hold: &Hold,
+        quantity: u16,
+        section: Option<u16>,
+    ) -> Result<Vec<SeatRun>, Rejection> {
+        let lines = [HoldLine::BestAvailable {
+            quantity,
+            category: CategoryChoice::Any,
+            section_count: section.is_some().into(),
+            accessible: false,
+            split: true,
+        }];
+        let nothing = self.exactly(&SeatRuns::default());
+        let ask = PlaceHold {
+            lines: &lines,
+            sections: section.as_slice(),
+            ..nothing.ask(hold)
+        };
+        self.seating.check_known(&ask)?;
+        let picked = self.seating.pick(&ask, &Closed::default())?;
+        let seats = self.seating.places(&ask, &picked);
+        self.seating.give_up(picked);
+        Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun {
+            section: seat.section,
+            first: seat.seat,
+            count: 1,
+        })))
+    }
+
+    pub(super) fn commit_item(
+        &mut self,
+        item: &Item,
+        event: SaleId,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        match item {
+            Item::Order { order } => self.commit_order(order, event, changes)?,
+            Item::Holder {
+                order,
+                place,
+                holder,
+            } => {
+                let partner = self
+                    .orders
+                    .bill(*order)
+                    .ok_or(Rejection::UnknownOrder)?
+                    .partner;
+                self.describe_ticket((partner, false), (*order, *place), Some(holder), None)?;
+            }
+            Item::Voucher { key, amount } => {
+                // The organiser has the money already, and earns it back when the voucher is spent.
+                self.load_voucher(*key, *amount);
+                self.draft(Account::Organiser, *amount);
+                self.post(Cause::Transfer, OrderId(0));
+                self.after_sale
+                    .voucher_labels
+                    .change(*key, |label| label.reference = "import".into());
+            }
+            Item::Block { .. } => {}
+        }
+        Ok(())
+    }
+
+    fn commit_order(
+        &mut self,
+        order: &ImportedOrder,
+        event: SaleId,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let (id, partner, number) = (order.id, order.partner, self.orders_placed());
+        let held = self.seating.check_hold(order.hold(), partner)?;
+        let new = self.orders.check_new(id)?;
+
+        self.place_order(held, (id, new), &order.reference, changes);
+        let shares = self.earned(id);
+        self.change_case(id, |case| {
+            (case.imported, case.at_partner) = (Some(Box::new(shares)), Vec::new())
+        });
+        for (place, ticket) in (0..=u16::MAX)
+            .zip(&order.tickets)
+            .filter(|(_, ticket)| ticket.barcode != 0)
+        {
+            let number = TicketNumber {
+                order: number,
+                place,
+            };
+            self.after_sale
+                .ticket_records
+                .change(number, |record| record.barcode = ticket.barcode);
+        }
+        if let Some((first, others)) = order.season.split_first() {
+            let terms = Terms {
+                first: *first,
+                partner,
+                hold: order.hold(),
+                payment: order.reference.clone(),
+            };
+            let others = if *first == event {
+                others.to_vec()
+            } else {
+                Vec::new()
+            };
+            self.put_season(
+                id,
+                Season {
+                    others,
+                    standing: Standing::Sold,
+                    ..Season::unsold(terms)
+                },
+            );
+        }
+        if order.is_announced {
+            self.tell(id, OutboxTopic::Placed);
+        }
+        if let Some(contact) = order
+            .contact
+            .as_ref()
+            .filter(|contact| self.vault.check_new(contact).is_ok())
+        {
+            let envelope = self.keep(
+                (partner, false),
+                Origin::Order { order: id },
+                contact,
+                None,
+                Vec::new(),
+            );
+            if order.is_announced {
+                self.address(id, envelope);
+            } else {
+                self.change_case(id, |case| case.contact = Some(envelope));
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives back the seats of a staged item. A refusal only means that they are back already.
+    pub(super) fn undo_item(
+        &mut self,
+        request: &Request<'_>,
+        item: &Item,
+        changes: &mut Vec<Change>,
+    ) {
+        match item {
+            Item::Order { order } => {
+                let request = Request {
+                    partner: order.partner,
+                    ..request.clone()
+                };
+                let _ = self.release_hold(&request, order.hold(), changes);
+            }
+            Item::Block { seats, .. } => {
+                let mut seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
+                seats.retain(|seat| self.is_seat_blocked(*seat));
+                let _ = self.unblock_seats(&seats, changes);
+            }
+            Item::Holder { .. } | Item::Voucher { .. } => {}
+        }
+    }
+}

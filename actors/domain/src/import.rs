@@ -1,0 +1,167 @@
+//! Imports: orders, vouchers and house seats from a file, which arrive in all of their events or in none.
+//!
+//! An import is a two-phase commit, and one of its events, the *home*, records the decision.
+//!
+//! ```text
+//!   the importing node    Begin ─► Stage … ─► Begin, as a vote ─► Decide, at home first
+//!   each event's leader                       Check, at home ─► Decide ─► Apply …
+//! ```
+//!
+//! Staged orders pin their seats, so an event that has voted can no longer refuse. If the importing node falls silent,
+//! the home aborts, and the other events ask it for the decision. Every step can be repeated.
+
+use std::sync::Arc;
+
+use crate::after_sale::key_of;
+use crate::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId};
+use crate::outcome::SeatRun;
+use crate::payment_reference::PaymentReference;
+use crate::vault::Envelope;
+
+/// The home aborts an import that has been silent for this long.
+pub const ABORT_AFTER_MS: u64 = 20_000;
+/// Another event asks the home about an import that has been silent for this long.
+pub const CHECK_AFTER_MS: u64 = 5_000;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Starts the import in `event`. A repeat confirms that all batches so far are staged, and keeps the import alive.
+    Begin { event: SaleId, home: SaleId },
+    /// Batches are numbered from 0. An item that cannot be staged aborts the import, which the next step reports.
+    Stage { batch: u32, items: Arc<Vec<Item>> },
+    /// Records the decision, unless there is one. A commit is refused if the import was aborted.
+    Decide { is_committed: bool },
+    /// Succeeds if the import is committed.
+    Check,
+    /// Carries the decision out for the next few batches.
+    Apply,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Item {
+    Order {
+        order: Box<ImportedOrder>,
+    },
+    /// Names a ticket of an earlier item. It is separate so that a large order can span batches.
+    Holder {
+        order: OrderId,
+        place: u16,
+        holder: Arc<Envelope>,
+    },
+    Voucher {
+        key: u128,
+        amount: i64,
+    },
+    Block {
+        purpose: String,
+        seats: Vec<SeatRun>,
+    },
+}
+
+/// An order that was paid elsewhere, or is free. No limit, quota or sale period applies to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ImportedOrder {
+    pub id: OrderId,
+    pub partner: PartnerId,
+    pub channel: ChannelId,
+    pub reference: PaymentReference,
+    pub places: Places,
+    /// The version of the price list that has the ticket types; 0 if the event has none.
+    pub price_version: u32,
+    /// Sorted by section and seat.
+    pub tickets: Vec<ImportedTicket>,
+    pub contact: Option<Arc<Envelope>>,
+    /// Whether the contact is sent the tickets.
+    pub is_announced: bool,
+    /// The events of its season ticket, the first one first. Empty for an ordinary order.
+    pub season: Vec<SaleId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Places {
+    Named { seats: Vec<SeatRun> },
+    Best { section: Option<u16> },
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ImportedTicket {
+    pub kind: u16,
+    pub price: i64,
+    /// The [`barcode_key`] of its old barcode, or 0.
+    pub barcode: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Imports {
+    /// An event takes one import at a time.
+    pub current: Option<Import>,
+    /// The latest imports that have ended, each with whether it was committed.
+    pub ended: Vec<(u128, bool)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Import {
+    pub id: u128,
+    pub event: SaleId,
+    pub home: SaleId,
+    pub heard_at_ms: u64,
+    /// `None` until it is decided.
+    pub is_committed: Option<bool>,
+    /// What is staged and not applied yet.
+    pub batches: Vec<Arc<Vec<Item>>>,
+}
+
+stored!(Step: 1 Begin { event home }, 2 Stage { batch items }, 3 Decide { is_committed }, 4 Check, 5 Apply);
+stored!(Item: 1 Order { order }, 2 Holder { order place holder }, 3 Voucher { key amount }, 4 Block { purpose seats });
+stored!(ImportedOrder: id partner channel reference places price_version tickets contact is_announced season);
+stored!(Places: 1 Named { seats }, 2 Best { section });
+stored!(ImportedTicket: kind price barcode);
+stored!(Imports: current ended);
+stored!(Import: id event home heard_at_ms is_committed batches);
+
+/// Returns the hash under which another system's barcode is kept, which is never 0. It ignores case, and the leading
+/// zeros that spreadsheets and scanners drop.
+pub fn barcode_key(barcode: &str) -> u64 {
+    (key_of(barcode.trim().trim_start_matches('0').to_ascii_lowercase()) as u64).max(1)
+}
+
+impl ImportedOrder {
+    pub(crate) fn hold(&self) -> HoldId {
+        HoldId(self.id.0)
+    }
+}
+
+impl Imports {
+    /// Returns whether an import was committed, once it has ended.
+    pub fn outcome(&self, id: u128) -> Option<bool> {
+        self.ended
+            .iter()
+            .find_map(|(known, is_committed)| (*known == id).then_some(*is_committed))
+    }
+
+    pub(crate) fn pinned_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
+        let batches = self.current.iter().flat_map(|import| &import.batches);
+        batches
+            .flat_map(|batch| batch.iter())
+            .filter_map(|item| match item {
+                Item::Order { order } => Some((order.hold(), order.partner)),
+                _ => None,
+            })
+    }
+}
+
+impl Import {
+    /// Returns what the event's leader has to do. `Check` goes to the home, and any other step to the event itself.
+    pub fn step_due(&self, now_ms: u64) -> Option<Step> {
+        let silent_ms = now_ms.saturating_sub(self.heard_at_ms);
+        if self.is_committed.is_some() {
+            Some(Step::Apply)
+        } else if self.event == self.home {
+            (silent_ms >= ABORT_AFTER_MS).then_some(Step::Decide {
+                is_committed: false,
+            })
+        } else {
+            (silent_ms >= CHECK_AFTER_MS).then_some(Step::Check)
+        }
+    }
+}

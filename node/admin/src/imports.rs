@@ -1,0 +1,198 @@
+//! Imports spreadsheets into an event and the other dates of its series or season. `onsale_imports` does the work.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use domain::Sale;
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::promo_codes::CodeFile;
+use onsale_engine::privacy_search::agreed_master;
+use onsale_engine::season::{OtherEvents, Reach};
+use onsale_imports::{
+    Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
+};
+
+use crate::refusals::map_failed;
+use crate::{Admin, shop};
+
+const LEVEL: cluster::level::Level = 3;
+const LOOK_EVERY: Duration = Duration::from_millis(20);
+
+impl Admin {
+    pub async fn read_seat_list(
+        &self,
+        by: &Operator,
+        query: SeatListQuery,
+        bytes: Bytes,
+    ) -> Answer<ImportReport> {
+        let organiser = by.organiser.as_deref().unwrap_or_default();
+        Ok(self
+            .parse_for(organiser, move || onsale_imports::seat_list(&bytes, query))
+            .await??)
+    }
+
+    /// Imports a file. Without a key, it only reports what that would do.
+    pub async fn import_file(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: Option<IdempotencyKey>,
+        query: ImportQuery,
+        bytes: Bytes,
+    ) -> Answer<ImportReport> {
+        self.must_have_reached(LEVEL)?;
+        // Before the file is read, because a client waits for a long import by repeating its request.
+        self.report(event_id, |sale, _| sale.check_no_import())
+            .await?
+            .map_err(Problem::rejected)?;
+        let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
+        let (kind, now_ms) = (query.kind, self.now_ms());
+        let file = self
+            .parse(event_id, move || {
+                File::read(&bytes, query, event_id, performances, &zone, now_ms)
+            })
+            .await??;
+        if kind == ImportKind::PromoCodes {
+            return self.import_code_file(by, event_id, key, file).await;
+        }
+        let master = agreed_master(Arc::clone(&self.parts.place) as _)
+            .await
+            .map_err(Problem::rejected)?;
+        let mut events = Vec::new();
+        for performance in file.events() {
+            let event = self.copy_for_import(performance).await?;
+            event
+                .sale
+                .vault()
+                .check_master(master.id())
+                .map_err(Problem::rejected)?;
+            events.push(event);
+        }
+        // Buyers find only the shop's own orders there.
+        let seller = Seller {
+            partner: PartnerId(shop::ID.into()),
+            channel: ChannelId(shop::ID),
+            master,
+        };
+        let (report, changes) = self
+            .parse(event_id, move || {
+                onsale_imports::check(file, events, seller)
+            })
+            .await??;
+        if key.is_some() {
+            report.must_be_clean()?;
+            if report.added > 0 {
+                self.add_shop_partner().await.map_err(map_failed)?;
+                self.commit_import(changes).await?;
+            }
+        }
+        Ok(report)
+    }
+
+    async fn import_code_file(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: Option<IdempotencyKey>,
+        file: File,
+    ) -> Answer<ImportReport> {
+        let sale = self.report(event_id, |sale, _| Sale::clone(sale)).await?;
+        let (report, target, codes) = self
+            .parse(event_id, move || onsale_imports::promo_codes(file, &sale))
+            .await?;
+        if key.is_some() {
+            report.must_be_clean()?;
+        }
+        if let Some(target) = target {
+            // Also for a check: the counts would reveal codes that the caller may not manage.
+            let editing = self
+                .edit_codes(by, event_id, (target.kind, &target.id))
+                .await?;
+            let key = key.filter(|_| report.added > 0);
+            self.add_codes(editing, key, move || {
+                Ok(CodeFile {
+                    codes,
+                    ..CodeFile::default()
+                })
+            })
+            .await?;
+        }
+        Ok(report)
+    }
+
+    /// Returns an event and the others of its series or season that have the same organiser and mode.
+    fn related_performances(&self, event_id: u64) -> Result<Vec<Performance>, Problem> {
+        let (own, map) = (self.entry(event_id)?, self.parts.cluster.map());
+        let (series, season) = (map.series_of(event_id), &own.details.season);
+        let related = map.sales.values().filter(|other| {
+            let is_related = other.sale_id == event_id
+                || series.is_some() && map.series_of(other.sale_id) == series
+                || !season.is_empty() && other.details.season == *season;
+            is_related && (&other.organiser, other.test_mode) == (&own.organiser, own.test_mode)
+        });
+        Ok(Vec::from_iter(related.map(|entry| {
+            Performance {
+                event_id: entry.sale_id,
+                name: entry.name.clone(),
+                starts_at: (entry.starts_at_ms != 0)
+                    .then(|| self.zone(entry.sale_id).civil(entry.starts_at_ms)),
+            }
+        })))
+    }
+
+    /// A follower's copy will do, because the log checks each item again.
+    async fn copy_for_import(&self, performance: Performance) -> Answer<Event> {
+        let replica = self.replica(performance.event_id).map_err(|refusal| match refusal {
+            Refusal::Elsewhere { .. } => {
+                let why = "one node needs a current replica of every performance in the file. Try again, import one \
+                           performance at a time, or ask the operator to move them into one group";
+                Refusal::Problem(Problem::new(Reason::Conflict, why).with("event_id", performance.event_id))
+            }
+            other => other,
+        })?;
+        let map = self.seat_names(&replica).await?;
+        let sale = self.look(&replica, |sale, _| Sale::clone(sale)).await?;
+        Ok(Event {
+            performance,
+            sale,
+            map,
+        })
+    }
+
+    /// Returns once this node's replicas have applied or undone the import.
+    async fn commit_import(&self, changes: Changes) -> Answer<()> {
+        let id = onsale_auth::secret::random()
+            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let id = u128::from_le_bytes(id);
+        let reach = Arc::new(Reach {
+            gateway: self.parts.gateway.clone(),
+            cluster: self.parts.cluster.clone(),
+        });
+        let mut event_ids = Vec::new();
+        for (event_id, begin) in changes.beginnings(id) {
+            // Only this step carries the caller's name, so each event gets one audit record.
+            if let Err(refusal) = self.serve(event_id, IdempotencyKey(0), begin).await {
+                changes.abort(&OtherEvents::through(&reach), id).await;
+                return Err(refusal);
+            }
+            event_ids.push(event_id);
+        }
+        // A task of its own outlives a request that times out.
+        let committing =
+            tokio::spawn(async move { changes.commit(&OtherEvents::through(&reach), id).await });
+        let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
+        for event_id in event_ids {
+            while let Ok(replica) = self.replica(event_id)
+                && let Ok(None) = self
+                    .look(&replica, move |sale, _| sale.desk().imports.outcome(id))
+                    .await
+            {
+                tokio::time::sleep(LOOK_EVERY).await;
+            }
+        }
+        Ok(result?)
+    }
+}

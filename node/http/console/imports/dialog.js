@@ -1,0 +1,183 @@
+// The dialog of every import. The node checks the file after each choice, and nothing changes until it is confirmed.
+
+import { Problem, send, withQuery } from "../api.js";
+import { dialog, isUnknown, notify, problemBox, tell } from "../ask.js";
+import { callout, empty, saveFile } from "../components.js";
+import { bar, button, fill, h, quiet } from "../dom.js";
+import { icon } from "../icons.js";
+import { t } from "../text.js";
+import { findings, mapping, options } from "./preview.js";
+
+const BYTES_MAX = 16 << 20;
+const RETRY_MS = 3000;
+
+/** @typedef {import("./preview.js").Query} Query */
+
+/**
+ * @typedef {object} Job
+ * @property {string} kind
+ * @property {Query} [query] The options that the caller has chosen.
+ * @property {Child} [warning]
+ * @property {(file: File, query: Query) => Promise<Api["ImportReport"]>} check
+ * @property {(file: File, query: Query) => Promise<Api["ImportReport"]>} [commit] Without it, nothing is stored.
+ * @property {(report: Api["ImportReport"]) => unknown} done
+ */
+
+/** Imports a file into the page's event. @param {Page} page @param {string} kind @param {Query} [query] */
+export function importDialog(page, kind, query) {
+  /** @param {string} path @returns {Job["check"]} */
+  const post = (path) => (file, chosen) => send("POST", withQuery(path, { kind, ...chosen }), file);
+  const isTemporary = page.event.test_mode && !["house-seats", "promo-codes"].includes(kind);
+  open({
+    kind, query,
+    warning: isTemporary && callout("warn", t("import.test_mode")),
+    check: post(`${page.path}/imports/check`),
+    commit: post(`${page.path}/imports`),
+    done: () => page.signal.aborted || page.reload(),
+  });
+}
+
+/** Turns a list of seats into a plan. @param {(plan: any) => unknown} use @param {File} [chosen] */
+export function importSeatList(use, chosen) {
+  open({
+    kind: "seats",
+    check: (file, query) => send("POST", withQuery("/v1/plans/seat-list", { name: file.name.replace(/\.\w+$/, ""), ...query }), file),
+    done: (report) => use(report.plan),
+  }, chosen);
+}
+
+/** @param {Job} job @param {File} [first] */
+function open(job, first) {
+  const { kind } = job;
+  const [body, outcome, buttons] = [h("div", { class: "stack" }), h("div"), bar()];
+  const status = h("span", { role: "status", class: "quiet grow" });
+  const picker = h("input", { type: "file", class: "unseen", accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods", onchange: () => choose(picker.files?.[0]) });
+  const caption = h("span", {}, h("strong", {}, t("import.choose")), h("small", {}, t("import.formats")));
+  const example = button([icon("download"), t("import.example")], () => saveFile(`${kind}.csv`, new Blob([`\ufeff${t(`import.${kind}.example`)}\n`])), "ghost small");
+  const fields = h("fieldset", { class: "stack" }, quiet(t(`import.${kind}.about`)), job.warning, h("label", { class: "import-file" }, icon("upload"), caption, picker), fill(body, bar(example)));
+  /** @param {DragEvent} event */
+  const drop = (event) => (event.preventDefault(), event.type === "drop" && !fields.disabled && choose(event.dataTransfer?.files[0]));
+  const root = h("div", { class: "stack import", ondragover: drop, ondrop: drop }, fields, outcome, h("div", { class: "bar import-foot" }, buttons, status));
+  const close = () => root.closest("dialog")?.close();
+  const cancel = button(t("cancel"), close);
+  /** @type {File} */
+  let file;
+  /** @type {Query} */
+  let query = { ...job.query };
+  /** @type {Api["ImportReport"] | undefined} */
+  let shown;
+  /** Counts the checks, so that a late answer is ignored. */
+  let turn = 0;
+
+  /** @param {File} [chosen] */
+  async function choose(chosen) {
+    if (!chosen) return;
+    turn++;
+    fill(buttons, cancel);
+    try {
+      if (chosen.size > BYTES_MAX) throw new Error(t("import.too_large"));
+      // A browser refuses to send a file that was saved again after it was chosen.
+      file = new File([await chosen.arrayBuffer()], chosen.name);
+    } catch (error) {
+      [body, status].forEach((part) => fill(part));
+      return void fill(outcome, problemBox(error, null));
+    } finally {
+      picker.value = "";
+    }
+    fill(caption, h("strong", {}, file.name), h("small", {}, t("import.another")));
+    fill(body);
+    // A corrected file keeps the choices, as long as its headings are the same.
+    const [before, isMapped] = [shown, ["sheet", "header_row", "columns"].some((name) => query[name] != null)];
+    /** @param {Api["ImportReport"]} [report] */
+    const headings = (report) => String(report?.columns.map((column) => column.heading));
+    const mine = turn + 1;
+    const after = await change({});
+    if (isMapped && turn === mine && headings(after) !== headings(before)) await change({ sheet: null, header_row: null, columns: null });
+  }
+
+  /** Checks the file, once no import is in progress. @param {() => boolean} isWanted */
+  async function checked(isWanted) {
+    for (;;) {
+      try {
+        return await job.check(file, query);
+      } catch (error) {
+        if (!(error instanceof Problem && error.reason === "IMPORT_UNDER_WAY" && root.isConnected && isWanted())) throw error;
+        status.textContent = t("import.waiting");
+        await new Promise((resume) => setTimeout(resume, RETRY_MS));
+      }
+    }
+  }
+
+  /** @param {Query} changes */
+  async function change(changes) {
+    const mine = ++turn;
+    query = { ...query, ...changes };
+    status.textContent = t("import.checking");
+    fill(outcome);
+    fill(buttons, h("button", { class: "primary", disabled: true }, t("import.go")), cancel);
+    try {
+      const report = await checked(() => mine === turn);
+      if (mine === turn) show(report);
+      return report;
+    } catch (error) {
+      if (mine === turn) fail(error, () => change({}));
+    }
+  }
+
+  /** @param {unknown} error @param {() => unknown} again */
+  function fail(error, again, wrote = false) {
+    fill(status);
+    // A check changes nothing, so its outcome is never in doubt.
+    const problem = isUnknown(error) && !wrote ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error;
+    fill(outcome, problemBox(problem, again, wrote)).scrollIntoView({ block: "center" });
+  }
+
+  /** @param {Api["ImportReport"]} report */
+  function show(report) {
+    const focused = body.contains(document.activeElement) && document.activeElement?.getAttribute("name");
+    const [{ added: count, error_count: errors }, isReady] = [report, !report.error_count && Boolean(report.added || report.plan)];
+    shown = report;
+    root.classList.add("wide");
+    fill(body, findings(report, kind), options(report, kind, query, change), mapping(report, change));
+    if (focused) /** @type {HTMLElement | null} */ (body.querySelector(`[name="${focused}"]`))?.focus();
+    const label = isReady && count ? t("import.go.count", { what: t(`import.${kind}.count`, { count }) }) : t("import.go");
+    fill(buttons, h("button", { class: "primary", disabled: !isReady, onclick: () => commit(report) }, label), cancel);
+    status.textContent = t(errors ? "import.blocked" : isReady ? "import.ready" : "import.nothing");
+  }
+
+  /** @param {Api["ImportReport"]} report */
+  async function commit(report, isRetry = false) {
+    if (!job.commit) return void (close(), job.done(report));
+    fields.disabled = true;
+    fill(outcome);
+    fill(buttons, button(t("close"), close));
+    status.textContent = t("import.running");
+    try {
+      if (isRetry) await checked(() => true);
+      const result = await job.commit(file, query);
+      finish(isRetry ? report : result);
+    } catch (error) {
+      if (!root.isConnected) return tell(t(`import.${kind}.title`), problemBox(error, null, true));
+      // Another check shows how a long import ended, or which row a buyer has got in the way of.
+      const [isOpen, after] = [isRetry || isUnknown(error), await checked(() => true).catch(() => null)];
+      if (isOpen && after && !after.added && !after.error_count) return finish(report);
+      fields.disabled = false;
+      show(after ?? report);
+      fail(isOpen ? new Problem({ reason: after ? "IMPORT_ABORTED" : "UNKNOWN_OUTCOME" }) : error, () => commit(report, isOpen), true);
+    }
+  }
+
+  /** @param {Api["ImportReport"]} report */
+  function finish(report) {
+    const [what, end] = [t(`import.${kind}.count`, { count: report.added }), button(t("import.finish"), close, "primary")];
+    if (!root.isConnected) return notify(t("import.done", { what }));
+    root.classList.remove("wide");
+    fill(root, h("div", { role: "alert" }, empty("check", t("import.done", { what }), t(`import.${kind}.done`), end)));
+    root.closest("dialog")?.addEventListener("close", () => job.done(report));
+    end.focus();
+  }
+
+  fill(buttons, cancel);
+  dialog(t(`import.${kind}.title`), () => root);
+  choose(first);
+}

@@ -1,0 +1,26 @@
+// The spreadsheets that an event can import.
+
+import { panel } from "../components.js";
+import { h, quiet } from "../dom.js";
+import { icon } from "../icons.js";
+import { importDialog } from "../imports/dialog.js";
+import { t } from "../text.js";
+
+/** Each kind with its icon, by panel. */
+const KINDS = {
+  lists: [["guests", "users"], ["house-seats", "seat"], ["promo-codes", "tag"]],
+  migration: [["orders", "receipt"], ["season-tickets", "repeat"], ["vouchers", "card"]],
+};
+
+/** @param {Page} page */
+export function open(page) {
+  /** @param {string[]} entry */
+  const tile = ([kind, name]) =>
+    h("button", { type: "button", onclick: () => importDialog(page, kind) },
+      h("span", { class: "emblem" }, icon(name)), h("span", {}, h("strong", {}, t(`import.${kind}`)), h("small", {}, t(`import.${kind}.hint`))));
+  return [
+    Object.entries(KINDS).map(([group, kinds]) =>
+      panel({ title: t(`import.${group}`), hint: t(`import.${group}.hint`) }, h("div", { class: "import-kinds" }, kinds.map(tile)))),
+    quiet(t("import.promise")),
+  ];
+}

@@ -1,0 +1,183 @@
+//! Reads the values of a row: texts, codes, counts, amounts, statuses and people.
+
+use domain::price::{List, TICKETS_MAX};
+use onsale_api::privacy::Person;
+use prices::Currency;
+use sheets::Row;
+use units::text::{fold, is_forbidden};
+
+use crate::report::Fault;
+
+const TEXT_BYTES_MAX: usize = 200;
+/// What people write in a cell that has no value.
+const BLANKS: [&str; 9] = ["-", "--", "–", "—", "n/a", "#n/a", "null", "none", "无"];
+/// Statuses, folded. The single letters are pretix's.
+const VALID: &str = "paid p valid sold confirmed complete completed active open issued attending printed ok free comp \
+    bezahlt gultig verkauft aktiv paye valide 已支付 已付款 已出票 有效";
+const VOID: &str = "cancelled canceled c refunded r returned void voided expired e deleted invalid inactive redeemed notattending \
+    storniert erstattet abgelaufen eingelost annule rembourse 已取消 已退款 已退票 已过期 作废";
+
+/// Returns a field's text, or nothing for a placeholder such as `n/a`.
+pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
+    let text = row.text(field);
+    if BLANKS.iter().any(|blank| blank.eq_ignore_ascii_case(text)) {
+        ""
+    } else {
+        text
+    }
+}
+
+/// Returns a text that can be stored, on one line.
+pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, Fault> {
+    let text = Vec::from_iter(value(row, field).split_whitespace()).join(" ");
+    if text.len() > TEXT_BYTES_MAX {
+        return Err((
+            field,
+            format!("the value is longer than {TEXT_BYTES_MAX} bytes. Shorten it"),
+        ));
+    }
+    if text.contains(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER) {
+        return Err((
+            field,
+            "the value has an unreadable character. Correct it, and save the file as XLSX".into(),
+        ));
+    }
+    Ok(text)
+}
+
+/// Returns a text in which every character counts.
+pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Fault> {
+    let text = value(row, field);
+    let is_digits = |text: &str| text.bytes().all(|it| it.is_ascii_digit());
+    // Programs that hold numbers as floats write `1234.0`, which is exact up to 15 digits.
+    let whole = text
+        .split_once(['.', ','])
+        .filter(|(whole, zeros)| is_digits(whole) && matches!(*zeros, "0" | "00"));
+    let is_number = whole.is_some() || row.cell(field).is_some_and(|cell| !cell.is_exact);
+    let text = whole.map_or(text, |(whole, _)| whole);
+    let is_scientific = text.contains(['E', 'e'])
+        && text.contains(['+', '.', ','])
+        && text.replace(',', ".").parse::<f64>().is_ok();
+    if is_scientific || is_number && (text.len() > 15 || !is_digits(text)) {
+        return Err((
+            field,
+            format!(
+                "the spreadsheet has rounded \"{text:.40}\". Export the file again, with this column as text"
+            ),
+        ));
+    }
+    Ok(text)
+}
+
+pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, Fault> {
+    let text = units::text::simplify(value(row, field));
+    let whole = text
+        .split_once(['.', ','])
+        .filter(|(_, zeros)| matches!(*zeros, "0" | "00"));
+    match whole.map_or(text.as_str(), |(whole, _)| whole) {
+        "" => Ok(None),
+        "yes" | "y" | "x" | "true" | "ja" | "oui" | "是" => Ok(Some(1)),
+        "no" | "n" | "false" | "nein" | "non" | "否" => Ok(Some(0)),
+        number => match number.parse() {
+            Ok(count @ 0..=TICKETS_MAX) => Ok(Some(count)),
+            _ => Err((
+                field,
+                format!(
+                    "\"{:.40}\" is not a whole number from 0 to {TICKETS_MAX}",
+                    row.text(field)
+                ),
+            )),
+        },
+    }
+}
+
+pub(crate) fn currency(list: &List) -> Currency {
+    Currency {
+        code: list.currency.clone(),
+        exponent: list.decimals.into(),
+        step: list.terms.step().max(1),
+    }
+}
+
+/// Returns an amount in minor units.
+pub(crate) fn amount(
+    row: &Row<'_>,
+    field: &'static str,
+    currency: &Currency,
+) -> Result<Option<i64>, Fault> {
+    let text = value(row, field);
+    if text.is_empty() {
+        return Ok(None);
+    }
+    // A workbook holds 19.99 as 19.989999999999998.
+    let is_float = row.cell(field).is_some_and(|cell| !cell.is_exact);
+    let read = match text.parse::<f64>() {
+        Ok(number) if is_float && (0.0..1e12).contains(&number) => {
+            Ok((number * 10_f64.powi(currency.exponent as i32)).round() as i64)
+        }
+        _ => prices::amount(text, currency),
+    };
+    match read {
+        Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
+        Ok(_) => Err((
+            field,
+            format!(
+                "\"{text:.40}\" is not a multiple of the price step, {}",
+                currency.show(currency.step)
+            ),
+        )),
+        Err(_) => Err((
+            field,
+            format!(
+                "\"{text:.40}\" is not an amount in {}. Write it like {}",
+                currency.code,
+                currency.show(1_250)
+            ),
+        )),
+    }
+}
+
+/// Returns whether the row's status says that it no longer counts.
+pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, Fault> {
+    let text = value(row, "status");
+    let status = fold(text);
+    let is_in = |words: &str| words.split(' ').any(|word| word == status);
+    if status.is_empty() || is_in(VALID) {
+        Ok(false)
+    } else if is_in(VOID) {
+        Ok(true)
+    } else {
+        Err((
+            "status",
+            format!(
+                "the status \"{text:.40}\" does not say whether the row is valid. Change it to paid or cancelled"
+            ),
+        ))
+    }
+}
+
+pub(crate) fn person(row: &Row<'_>) -> Result<Person, Fault> {
+    let (first, mut name) = (line(row, "first_name")?, line(row, "name")?);
+    if !first.is_empty() && !name.starts_with(&format!("{first} ")) {
+        name = format!("{first} {name}").trim_end().into();
+    }
+    let (mail, phone) = (line(row, "email")?, line(row, "phone")?);
+    if !mail.is_empty() && units::email::to_ascii(&mail).is_err() {
+        return Err((
+            "email",
+            format!("\"{mail:.60}\" is not an email address. Correct it, or leave the cell empty"),
+        ));
+    }
+    if !phone.is_empty() && units::phone::read(&phone).is_err() {
+        return Err((
+            "phone",
+            format!("\"{phone:.40}\" is not a phone number. Correct it, or leave the cell empty"),
+        ));
+    }
+    Ok(Person {
+        name,
+        mail,
+        phone,
+        ..Person::default()
+    })
+}

@@ -1,0 +1,314 @@
+//! Reads a file's table, and finds the performances that each row is for.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use domain::season::EVENTS_MAX;
+use jiff::civil::{Date, DateTime};
+use onsale_api::problem::Problem;
+use onsale_api::time_zone::Zone;
+use sheets::{Options, Row, Table};
+
+use crate::dates::Spelled;
+use crate::fields::{self, Field};
+use crate::report::{Fault, ImportPerformance, ImportReport};
+use crate::request::{DateOrder, ImportKind, ImportQuery};
+
+const ROWS_MAX: usize = 100_000;
+/// Enough for signed barcodes, which are the longest values.
+const CELL_BYTES_MAX: usize = 1_000;
+
+/// The event that a file is imported into, or another date of its series or season.
+#[derive(Clone, Debug)]
+pub struct Performance {
+    pub event_id: u64,
+    pub name: String,
+    /// By the venue's clocks.
+    pub starts_at: Option<DateTime>,
+}
+
+pub struct File {
+    pub(crate) query: ImportQuery,
+    pub(crate) table: Table,
+    pub(crate) report: ImportReport,
+    /// Sorted by start.
+    performances: Vec<Performance>,
+    /// The events of rows without a date.
+    selected: Vec<u64>,
+    /// The rows to import, each with the event that its date names.
+    accepted: BTreeMap<u32, Option<u64>>,
+}
+
+pub(crate) fn read_table(
+    bytes: &[u8],
+    fields: &[Field],
+    mut options: Options,
+    columns: Option<&str>,
+) -> Result<Table, Problem> {
+    for pair in columns.unwrap_or_default().split_terminator(',') {
+        let (field, column) = pair.trim().split_once(':').unwrap_or_default();
+        let column = column
+            .parse()
+            .ok()
+            .or_else(|| sheets::column_number(column));
+        let Some(column) = column.filter(|_| fields.iter().any(|(name, _)| *name == field)) else {
+            let names = Vec::from_iter(fields.iter().map(|(name, _)| *name)).join(", ");
+            return Err(Problem::bad_request(format!(
+                "columns: write FIELD:NUMBER or FIELD:LETTER. The fields are {names}"
+            )));
+        };
+        options.columns.insert(field.into(), column);
+    }
+    let table = Table::read(bytes, fields, &options)
+        .map_err(|error| Problem::bad_request(error.to_string()))?;
+    if table.rows().len() > ROWS_MAX {
+        return Err(Problem::bad_request(format!(
+            "the file has more than {ROWS_MAX} rows. Split it"
+        )));
+    }
+    Ok(table)
+}
+
+impl File {
+    /// `performances` include `event_id`.
+    pub fn read(
+        bytes: &[u8],
+        query: ImportQuery,
+        event_id: u64,
+        mut performances: Vec<Performance>,
+        zone: &Zone,
+        now_ms: u64,
+    ) -> Result<File, Problem> {
+        let (kind, fields, now) = (
+            query.kind,
+            fields::of(query.kind),
+            zone.civil(now_ms as i64),
+        );
+        let options = Options {
+            sheet: query.sheet.clone(),
+            header_row: query.header_row,
+            ..Options::default()
+        };
+        let table = read_table(bytes, fields, options, query.columns.as_deref())?;
+        let mut report = ImportReport::of(&table, fields);
+        if let Some(advice) = fields::missing(kind, |field| table.has(field)) {
+            report.refuse(advice);
+        }
+        performances.sort_by_key(|it| (it.starts_at, it.event_id));
+        let mut file = File {
+            query,
+            table,
+            report,
+            performances,
+            selected: vec![event_id],
+            accepted: BTreeMap::new(),
+        };
+        let is_dated = file.table.has("event_date");
+        match kind {
+            ImportKind::SeasonTickets | ImportKind::HouseSeats if !is_dated => file.select(now)?,
+            ImportKind::Orders | ImportKind::Guests if !is_dated && file.performances.len() > 1 => {
+                file.report.notes.push(
+                    "No column has the performance's date, so all rows are for this performance."
+                        .into(),
+                );
+            }
+            _ => {}
+        }
+        if !file.report.is_refused() {
+            file.accept_rows(zone, now.date());
+        }
+        Ok(file)
+    }
+
+    /// Returns the events that have rows, by their start.
+    pub fn events(&self) -> Vec<Performance> {
+        let dated = BTreeSet::from_iter(self.accepted.values().copied());
+        let is_used = |it: &&Performance| {
+            dated.contains(&Some(it.event_id))
+                || dated.contains(&None) && self.selected.contains(&it.event_id)
+        };
+        self.performances.iter().filter(is_used).cloned().collect()
+    }
+
+    /// Returns the rows to import, each with its events.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[u64])> {
+        self.table.rows().filter_map(|row| {
+            let dated = self.accepted.get(&row.number)?;
+            Some((
+                row,
+                if dated.is_some() {
+                    dated.as_slice()
+                } else {
+                    &self.selected[..]
+                },
+            ))
+        })
+    }
+
+    fn select(&mut self, now: DateTime) -> Result<(), Problem> {
+        let is_season = self.query.kind == ImportKind::SeasonTickets;
+        let all = self.performances.iter();
+        if let Some(listed) = &self.query.events {
+            let listed =
+                BTreeSet::from_iter(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
+            self.selected = all
+                .map(|it| it.event_id)
+                .filter(|id| listed.contains(id.to_string().as_str()))
+                .collect();
+            if self.selected.len() < listed.len() {
+                return Err(Problem::bad_request(
+                    "events: each must be the ID of a performance in this event's series or season",
+                ));
+            }
+        } else if is_season {
+            self.selected = all
+                .filter(|it| it.starts_at.is_none_or(|start| start > now))
+                .map(|it| it.event_id)
+                .collect();
+        }
+        if is_season && !(2..=EVENTS_MAX).contains(&self.selected.len()) {
+            self.report.refuse(format!(
+                "a season ticket needs 2 to {EVENTS_MAX} performances of one series or season"
+            ));
+        } else if self.selected.is_empty() {
+            self.report.refuse("choose at least one performance");
+        }
+        self.report.performances =
+            Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
+                event_id: it.event_id,
+                name: it.name.clone(),
+                starts_at_local: it.starts_at.map(|start| start.to_string()),
+                is_selected: self.selected.contains(&it.event_id),
+            }));
+        Ok(())
+    }
+
+    fn accept_rows(&mut self, zone: &Zone, today: Date) {
+        let is_expiry = self.query.kind == ImportKind::Vouchers;
+        let field = if is_expiry { "expires" } else { "event_date" };
+        let text = |row: &Row<'_>| {
+            format!("{:.80} {:.20}", row.text(field), row.text("event_time"))
+                .trim()
+                .to_owned()
+        };
+        let mut dates = BTreeMap::new();
+        for row in self.table.rows().filter(|_| self.table.has(field)) {
+            dates
+                .entry(text(&row))
+                .or_insert_with_key(|text| Spelled::read(text, zone));
+        }
+        let order = self
+            .query
+            .date_order
+            .or_else(|| self.date_order(&Vec::from_iter(dates.values().flatten().copied())));
+        let (mut skipped, mut report) = (Vec::new(), std::mem::take(&mut self.report));
+        for row in self.table.rows() {
+            let mut accept = || -> Result<Option<Option<u64>>, Fault> {
+                check_cells(&row, self.query.kind)?;
+                if !self.table.has(field) || is_expiry && row.text(field).is_empty() {
+                    return Ok(Some(None));
+                }
+                let text = text(&row);
+                let spelled = dates[&text].ok_or_else(|| {
+                    (
+                        field,
+                        format!("\"{text}\" is not a date. Write it like 2027-02-13"),
+                    )
+                })?;
+                let Some(date) = spelled.date(order) else {
+                    report.has_ambiguous_dates = true;
+                    return Err((
+                        field,
+                        format!(
+                            "\"{text}\" can be read in two ways. Choose whether the day or the month comes first"
+                        ),
+                    ));
+                };
+                if is_expiry {
+                    return Ok((date >= today).then_some(None));
+                }
+                let found = self.starting(spelled, order);
+                report.has_other_dates |= found.is_empty();
+                match found[..] {
+                    [event_id] => Ok(Some(Some(event_id))),
+                    [] if self.query.skip_other_dates => Ok(None),
+                    [] => Err((
+                        field,
+                        format!(
+                            "no performance starts on \"{text}\". Correct the date, or skip other dates"
+                        ),
+                    )),
+                    _ => Err((
+                        field,
+                        format!("several performances start on \"{text}\". Add the time"),
+                    )),
+                }
+            };
+            match accept() {
+                Ok(Some(event_id)) => _ = self.accepted.insert(row.number, event_id),
+                Ok(None) => skipped.push(row.number),
+                Err(fault) => report.fail(row.number, fault),
+            }
+        }
+        report.note_rows(
+            if is_expiry {
+                "Expired vouchers are skipped"
+            } else {
+                "Other dates are skipped"
+            },
+            &skipped,
+        );
+        self.report = report;
+    }
+
+    /// Returns the order that the dates prove, or else the only one in which all of them are performances.
+    fn date_order(&self, dates: &[Spelled]) -> Option<DateOrder> {
+        let only = |fits: &dyn Fn(Option<DateOrder>) -> bool| {
+            let [day, month] = [DateOrder::DayFirst, DateOrder::MonthFirst]
+                .map(|order| fits(Some(order)).then_some(order));
+            day.xor(month)
+        };
+        only(&|order| dates.iter().any(|date| date.order() == order)).or_else(|| {
+            only(&|order| {
+                self.table.has("event_date")
+                    && dates
+                        .iter()
+                        .all(|date| !self.starting(*date, order).is_empty())
+            })
+        })
+    }
+
+    fn starting(&self, spelled: Spelled, order: Option<DateOrder>) -> Vec<u64> {
+        let is_then = |start: DateTime| {
+            Some(start.date()) == spelled.date(order)
+                && spelled.time.is_none_or(|time| {
+                    (time.hour(), time.minute()) == (start.hour(), start.minute())
+                })
+        };
+        Vec::from_iter(
+            self.performances
+                .iter()
+                .filter(|it| it.starts_at.is_some_and(is_then))
+                .map(|it| it.event_id),
+        )
+    }
+}
+
+fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), Fault> {
+    if let Some(why) = row.fault_with_dates(&fields::DATES) {
+        return Err(("", why));
+    }
+    if row
+        .cells
+        .iter()
+        .any(|cell| cell.text.len() > CELL_BYTES_MAX)
+        && let Some((field, _)) = fields::of(kind)
+            .iter()
+            .find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
+    {
+        return Err((
+            *field,
+            format!("the value is longer than {CELL_BYTES_MAX} bytes. Shorten it"),
+        ));
+    }
+    Ok(())
+}

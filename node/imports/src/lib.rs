@@ -1,0 +1,55 @@
+//! Checks spreadsheets, and imports their rows into events. `docs/how-to/import.md` is the manual.
+//!
+//! ```text
+//!   request ─► file ─► orders, lists ─► changes ─► commit
+//!               │           │              │          sends them through the protocol of `domain::import`
+//!               │           │              └─ tried on copies of the sales
+//!               │           └─ read `cells`, and find `seats`
+//!               └─ finds the `fields`, and each row's performance by its `dates`
+//!   report: the preview, the counts and the errors of all these steps
+//! ```
+
+mod cells;
+mod changes;
+mod commit;
+mod dates;
+mod fields;
+mod file;
+mod lists;
+mod orders;
+mod report;
+mod request;
+mod seats;
+#[cfg(test)]
+mod tests;
+
+pub use self::changes::{Changes, Event, Seller};
+pub use self::file::{File, Performance};
+pub use self::lists::{promo_codes, seat_list};
+pub use self::report::ImportReport;
+pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
+
+use onsale_api::problem::Problem;
+
+/// Works out what a file adds to its events, which are those of [`File::events`].
+pub fn check(
+    mut file: File,
+    events: Vec<Event>,
+    seller: Seller,
+) -> Result<(ImportReport, Changes), Problem> {
+    let mut changes = Changes::new(seller);
+    let mut report = std::mem::take(&mut file.report);
+    for event in &events {
+        event.sale.check_no_import().map_err(Problem::rejected)?;
+    }
+    match file.query.kind {
+        ImportKind::HouseSeats => lists::house_seats(&file, &events, &mut changes, &mut report),
+        ImportKind::Vouchers => lists::vouchers(&file, &events, &mut changes, &mut report),
+        ImportKind::Guests | ImportKind::Orders | ImportKind::SeasonTickets => {
+            orders::read(&file, &events, &mut changes, &mut report)
+        }
+        ImportKind::PromoCodes => {}
+    }
+    changes.rehearse(events, &mut report);
+    Ok((report.finished(), changes))
+}

@@ -1,0 +1,323 @@
+//! The imports whose rows stand alone: seat lists, promo codes, house seats and vouchers.
+
+use std::collections::{BTreeMap, HashMap};
+
+use domain::ids::SeatRef;
+use domain::import::Item;
+use domain::price::{List, TICKETS_MAX};
+use domain::promo_codes::{Codes, Target, TargetKind};
+use domain::{Purpose, Sale};
+use onsale_api::problem::Problem;
+use onsale_api::promo_codes::code_in;
+use plan::seat_list::{COLUMNS, Line, draw};
+use sheets::{Options, Row};
+
+use crate::cells;
+use crate::changes::{Changes, Event, PLACES_MAX, Planned, single, taken, too_many, with_seats};
+use crate::file::{File, read_table};
+use crate::report::{Fault, ImportCodeTarget, ImportReport};
+use crate::request::SeatListQuery;
+use crate::seats::Named;
+
+const REASONS_MAX: usize = 100;
+const VOUCHER_CODE_MIN: usize = 6;
+/// The length that Onsale requires of its own vouchers.
+const VOUCHER_CODE_SAFE: usize = 12;
+
+/// Draws a plan from a list of seats.
+pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Problem> {
+    let options = Options {
+        sheet: query.sheet,
+        header_row: query.header_row,
+        ..Options::default()
+    };
+    let table = read_table(bytes, &COLUMNS, options, query.columns.as_deref())?;
+    let (mut report, mut lines) = (ImportReport::of(&table, &COLUMNS), Vec::new());
+    if !table.has("seat") && !table.has("places") {
+        report.refuse("choose the column with the seats");
+        return Ok(report.finished());
+    }
+    for row in table.rows() {
+        match row.fault() {
+            Some(why) => report.fail(row.number, ("", why)),
+            None => lines.push(Line {
+                number: row.number,
+                cells: COLUMNS.map(|(field, _)| format!("{:.300}", row.text(field))),
+            }),
+        }
+    }
+    match draw(&query.name, &lines) {
+        Ok(plan) if report.errors.is_empty() => {
+            report.added = plan
+                .zones
+                .iter()
+                .flat_map(|zone| &zone.rows)
+                .map(|row| row.seats.len())
+                .sum();
+            report.plan = serde_json::to_value(plan).ok();
+        }
+        Ok(_) => {}
+        Err(errors) => errors
+            .into_iter()
+            .for_each(|error| report.fail(error.line, (error.column, error.message))),
+    }
+    Ok(report.finished())
+}
+
+/// Returns the codes of a file, with the rule or ticket type that they are for unless the report has errors.
+pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>, Codes) {
+    let (mut report, mut codes, mut skipped) =
+        (std::mem::take(&mut file.report), Codes::new(), Vec::new());
+    let prices = sale.price_list();
+    let target = code_target(
+        &file,
+        prices.as_ref().map(|(_, known)| &known.list),
+        &mut report,
+    );
+    let has_space = |row: &Row<'_>| row.text("code").contains(' ');
+    let are_spaces_rare = file.rows().filter(|(row, _)| has_space(row)).count() * 2 <= report.rows;
+    for (row, _) in file.rows() {
+        let mut fail = |why: &str| {
+            report.fail(
+                row.number,
+                ("code", format!("\"{:.40}\" {why}", row.text("code"))),
+            )
+        };
+        match row.cell("code").and_then(code_in) {
+            Some(Ok(_)) if are_spaces_rare && has_space(&row) => {
+                fail("looks like a remark. Remove the row or, if it is a code, its spaces")
+            }
+            Some(Ok((key, spelling))) if !codes.contains_key(&key) => {
+                _ = codes.insert(key, spelling)
+            }
+            Some(Err(why)) => fail(&why),
+            _ => skipped.push(row.number),
+        }
+    }
+    report.note_rows(
+        "Repeated codes and rows without a code are skipped",
+        &skipped,
+    );
+    let known = target
+        .as_ref()
+        .and_then(|target| sale.added_codes().0.remove(target))
+        .unwrap_or_default();
+    report.existing = codes.keys().filter(|key| known.contains_key(*key)).count();
+    report.added = codes.len() - report.existing;
+    (report.finished(), target, codes)
+}
+
+/// Returns the target that the options name, or the only one.
+fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> Option<Target> {
+    let (query, mut meant) = (&file.query, Vec::new());
+    for (kind, id, _) in list.into_iter().flat_map(List::code_targets) {
+        let (option, asked) = match kind {
+            TargetKind::Rule => ("rule", &query.rule),
+            TargetKind::TicketType => ("ticket_type", &query.ticket_type),
+        };
+        report.code_targets.push(ImportCodeTarget {
+            option: option.into(),
+            id: id.into(),
+        });
+        if query.rule.is_none() && query.ticket_type.is_none()
+            || asked
+                .as_ref()
+                .is_some_and(|asked| asked.eq_ignore_ascii_case(id))
+        {
+            meant.push(Target::new(kind, id));
+        }
+    }
+    if report.code_targets.is_empty() {
+        report.refuse("no discount or ticket type needs a promo code. Add one under Prices first");
+    } else if meant.len() != 1 {
+        report.refuse("choose the discount or ticket type that the codes unlock");
+    }
+    meant.pop()
+}
+
+pub(crate) fn house_seats(
+    file: &File,
+    events: &[Event],
+    changes: &mut Changes,
+    report: &mut ImportReport,
+) {
+    let (events, mut count) = (with_seats(events), 0);
+    // The reason and the row of each seat, by event.
+    let mut named = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
+    let mut reasons = Vec::new();
+    for (row, event_ids) in file.rows() {
+        let mut read = || -> Result<(), Fault> {
+            let reason = reason(&row, &mut reasons)?;
+            for event_id in event_ids {
+                let seats = match events[event_id].1.find(&row)? {
+                    Named::Seats(seats) => seats,
+                    Named::WholeRow(seats) => seats,
+                    Named::Standing(_) => {
+                        return Err(("section", "standing places cannot be house seats".into()));
+                    }
+                    Named::Nothing(_) => return Err(("seat", "the row names no seat".into())),
+                };
+                count += seats.len();
+                named
+                    .entry(*event_id)
+                    .or_default()
+                    .extend(seats.into_iter().map(|seat| (seat, (reason, row.number))));
+            }
+            Ok(())
+        };
+        if let Err(fault) = read() {
+            report.fail(row.number, fault);
+        }
+        if count > PLACES_MAX {
+            return report.refuse(too_many());
+        }
+    }
+    for (event_id, mut seats) in named {
+        let (
+            Event {
+                performance,
+                sale,
+                map,
+            },
+            all,
+        ) = (events[&event_id].0, seats.len());
+        // A house seat that staff have sold is still one.
+        for run in sale.purposes().iter().flat_map(|purpose| &purpose.seats) {
+            for seat in run.first..run.first + u32::from(run.count) {
+                seats.remove(&SeatRef {
+                    section: run.section,
+                    seat,
+                });
+            }
+        }
+        seats.retain(|seat, _| !sale.is_seat_blocked(*seat));
+        report.existing += all - seats.len();
+        let mut by_reason = vec![Vec::new(); reasons.len()];
+        for (seat, (reason, row)) in seats {
+            if sale.is_seat_available(seat) {
+                by_reason[reason].push(single(seat));
+                report.added += 1;
+            } else {
+                report.fail(row, taken(map, performance, seat));
+            }
+        }
+        for (purpose, seats) in reasons.iter().zip(by_reason) {
+            for seats in seats.chunks(TICKETS_MAX) {
+                changes.add(
+                    event_id,
+                    Planned::new(
+                        0,
+                        Item::Block {
+                            purpose: purpose.clone(),
+                            seats: seats.to_vec(),
+                        },
+                    ),
+                );
+            }
+        }
+    }
+}
+
+/// Returns the index of a row's reason, which is added if it is new.
+fn reason(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, Fault> {
+    let name = Some(cells::line(row, "reason")?)
+        .filter(|name| !name.is_empty())
+        .unwrap_or_else(|| "House seats".into());
+    if let Some(at) = reasons
+        .iter()
+        .position(|known| known.eq_ignore_ascii_case(&name))
+    {
+        return Ok(at);
+    }
+    let purpose = Purpose {
+        name,
+        seats: Vec::new(),
+    };
+    if !purpose.is_house() {
+        return Err((
+            "reason",
+            format!(
+                "the reason \"{}\" is reserved. Choose another",
+                purpose.name
+            ),
+        ));
+    }
+    if reasons.len() == REASONS_MAX {
+        return Err((
+            "reason",
+            format!("the file has more than {REASONS_MAX} different reasons. Combine some"),
+        ));
+    }
+    reasons.push(purpose.name);
+    Ok(reasons.len() - 1)
+}
+
+pub(crate) fn vouchers(
+    file: &File,
+    events: &[Event],
+    changes: &mut Changes,
+    report: &mut ImportReport,
+) {
+    let [
+        Event {
+            performance, sale, ..
+        },
+    ] = events
+    else {
+        return;
+    };
+    let Some((_, prices)) = sale.price_list() else {
+        return report.refuse("the event has no prices yet. Set them first");
+    };
+    let (currency, mut rows, mut value) = (cells::currency(&prices.list), HashMap::new(), 0_i64);
+    let (mut spent, mut short) = (Vec::new(), Vec::new());
+    for (row, _) in file.rows() {
+        let mut read = || -> Result<(), Fault> {
+            let balance = if cells::is_void(&row)? {
+                Some(0)
+            } else {
+                cells::amount(&row, "balance", &currency)?
+            };
+            let amount = balance.ok_or_else(|| ("balance", "the balance is missing".to_owned()))?;
+            if amount == 0 {
+                spent.push(row.number);
+                return Ok(());
+            }
+            cells::line(&row, "code")?;
+            let code = cells::code(&row, "code")?;
+            let length = code.chars().filter(|it| it.is_alphanumeric()).count();
+            if length < VOUCHER_CODE_MIN {
+                return Err((
+                    "code",
+                    format!(
+                        "\"{code}\" could be guessed. A code needs at least {VOUCHER_CODE_MIN} letters or digits"
+                    ),
+                ));
+            }
+            let key = onsale_api::voucher::key_in(sale, code, sale.level());
+            if let Some(other) = rows.insert(key, row.number) {
+                return Err(("code", format!("row {other} has the same code")));
+            }
+            if sale.voucher(key).is_some() {
+                report.existing += 1;
+            } else {
+                short.extend((length < VOUCHER_CODE_SAFE).then_some(row.number));
+                changes.add(
+                    performance.event_id,
+                    Planned::new(row.number, Item::Voucher { key, amount }),
+                );
+                (report.added, value) = (report.added + 1, value.saturating_add(amount));
+            }
+            Ok(())
+        };
+        if let Err(fault) = read() {
+            report.fail(row.number, fault);
+        }
+    }
+    report.note_rows("Spent and cancelled vouchers are skipped", &spent);
+    report.note_rows(
+        "Short codes are easier to guess, especially if they are numbered in sequence",
+        &short,
+    );
+    (report.value, report.currency) = (currency.show(value), currency.code);
+}

@@ -1,0 +1,509 @@
+//! Turns the rows of guest lists, orders and season tickets into orders.
+//!
+//! An order's ID is a keyed hash of what identifies it in the file. A repeated import therefore finds it, even after a
+//! refund or an erasure.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use domain::PriceList;
+use domain::command::PaymentReference;
+use domain::ids::{OrderId, SaleId, SeatRef};
+use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use domain::price::TICKETS_MAX;
+use onsale_api::privacy::Person;
+use prices::Currency;
+use sheets::Row;
+use units::text::fold;
+
+use crate::cells;
+use crate::changes::{Changes, Event, PLACES_MAX, Planned, Seller, single, too_many, with_seats};
+use crate::file::File;
+use crate::report::{Fault, ImportReport};
+use crate::request::ImportKind;
+use crate::seats::{Named, Seats};
+
+const BARCODE_MIN: usize = 4;
+
+struct Reader<'a> {
+    kind: ImportKind,
+    events: BTreeMap<u64, (&'a Event, Arc<Seats>)>,
+    currency: Option<Currency>,
+    drafts: Vec<Draft<'a>>,
+    /// The index of each draft, by its first event and its identity.
+    known: HashMap<(u64, String), usize>,
+    /// The row that has each seat and each barcode, by event.
+    seat_rows: HashMap<(u64, SeatRef), u32>,
+    barcode_rows: HashMap<(u64, u64), u32>,
+    places: usize,
+    void: Vec<u32>,
+    void_but_valid: Vec<u32>,
+    unpriced: Vec<u32>,
+    without_barcode: Vec<u32>,
+}
+
+struct Draft<'a> {
+    row: u32,
+    identity: String,
+    reference: String,
+    contact: Person,
+    event_ids: &'a [u64],
+    /// The tickets in each of those events.
+    parts: Vec<Vec<Ticket>>,
+}
+
+#[derive(Clone)]
+struct Ticket {
+    row: u32,
+    place: Place,
+    imported: ImportedTicket,
+    holder: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    /// A standing place has seat 0.
+    Named(SeatRef),
+    BestIn(Option<u16>),
+}
+
+pub(crate) fn read(
+    file: &File,
+    events: &[Event],
+    changes: &mut Changes,
+    report: &mut ImportReport,
+) {
+    let kind = file.query.kind;
+    let mut currencies = Vec::from_iter(
+        events
+            .iter()
+            .map(|event| Some(cells::currency(&event.sale.price_list()?.1.list))),
+    );
+    currencies.dedup();
+    if file.table.has("price") && currencies.contains(&None) {
+        return report.refuse("the event has no prices yet. Set them first");
+    }
+    if kind != ImportKind::Guests && currencies.len() > 1 {
+        return report.refuse(
+            "the performances differ in currency or price step. Import them one at a time",
+        );
+    }
+    let mut reader = Reader {
+        kind,
+        events: with_seats(events),
+        currency: currencies
+            .pop()
+            .flatten()
+            .filter(|_| kind != ImportKind::Guests),
+        drafts: Vec::new(),
+        known: HashMap::new(),
+        seat_rows: HashMap::new(),
+        barcode_rows: HashMap::new(),
+        places: 0,
+        void: Vec::new(),
+        void_but_valid: Vec::new(),
+        unpriced: Vec::new(),
+        without_barcode: Vec::new(),
+    };
+    for (row, event_ids) in file.rows() {
+        if let Err(fault) = reader.add_row(&row, event_ids) {
+            report.fail(row.number, fault);
+        }
+        if reader.places > PLACES_MAX {
+            return report.refuse(too_many());
+        }
+    }
+    report.note_rows(
+        "Cancelled tickets and rows with no tickets are skipped",
+        &reader.void,
+    );
+    report.note_rows(
+        "Some cancelled tickets were imported earlier, and stay valid until you cancel them here",
+        &reader.void_but_valid,
+    );
+    report.note_rows(
+        "Tickets without a price count as free, so a refund pays nothing for them",
+        &reader.unpriced,
+    );
+    report.note_rows(
+        "Tickets without a barcode need a new ticket or a name at the door",
+        &reader.without_barcode,
+    );
+    reader.finish(file.query.send_tickets, changes, report);
+}
+
+impl<'a> Reader<'a> {
+    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), Fault> {
+        let is_guest = self.kind == ImportKind::Guests;
+        let quantity = match (
+            cells::count(row, "quantity")?,
+            cells::count(row, "companions")?,
+        ) {
+            (None, Some(companions)) => Some(companions + 1),
+            (quantity, _) => quantity,
+        };
+        if cells::is_void(row)? || quantity == Some(0) {
+            let sale = &self.events[&event_ids[0]].0.sale;
+            let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
+            self.void_but_valid.extend(
+                earlier
+                    .filter(|number| sale.ticket(*number).is_ok())
+                    .map(|_| row.number),
+            );
+            self.void.push(row.number);
+            return Ok(());
+        }
+        let (contact, barcode) = (cells::person(row)?, self.barcode(row, event_ids[0])?);
+        let price = self
+            .currency
+            .as_ref()
+            .map(|currency| cells::amount(row, "price", currency))
+            .transpose()?;
+        self.unpriced
+            .extend((price == Some(None)).then_some(row.number));
+        self.without_barcode
+            .extend((barcode == 0 && !is_guest).then_some(row.number));
+        let holder = if is_guest {
+            contact.name.clone()
+        } else {
+            cells::line(row, "attendee")?
+        };
+        let (mut parts, mut left) = (Vec::<Vec<Ticket>>::new(), price.flatten().unwrap_or(0));
+        for (at, event_id) in event_ids.iter().enumerate() {
+            // A season ticket's price is divided evenly, and the last performances take the remainder.
+            let step = self.currency.as_ref().map_or(1, |currency| currency.step);
+            let price = left / step / (event_ids.len() - at) as i64 * step;
+            left -= price;
+            let prices = self.events[event_id].0.sale.price_list();
+            let kind = prices.map_or(Ok(0), |(_, prices)| ticket_type(row, &prices))?;
+            let imported = ImportedTicket {
+                kind,
+                price,
+                barcode,
+            };
+            let places = self.places(row, *event_id, quantity)?;
+            if barcode != 0 && places.len() > 1 {
+                return Err((
+                    "barcode",
+                    "a barcode admits one person. Give each ticket its own row and barcode".into(),
+                ));
+            }
+            parts.push(Vec::from_iter(places.into_iter().map(|place| Ticket {
+                row: row.number,
+                place,
+                imported,
+                holder: holder.clone(),
+            })));
+        }
+        cells::line(row, "order")?;
+        let reference = cells::code(row, "order")?;
+        let identity = match parts[0][0].place {
+            _ if is_guest && contact.name.is_empty() => {
+                return Err(("name", "the name is missing".into()));
+            }
+            _ if is_guest => format!(
+                "guest {} {}",
+                fold(&contact.name),
+                contact.mail.to_lowercase()
+            ),
+            _ if !reference.is_empty() => {
+                format!("order {}", reference.trim_start_matches('0').to_lowercase())
+            }
+            _ if barcode != 0 => format!("barcode {barcode}"),
+            Place::Named(seat) if self.seat_rows.contains_key(&(event_ids[0], seat)) => {
+                format!(
+                    "seat {} {} {}",
+                    seat.section,
+                    seat.seat,
+                    fold(&contact.name)
+                )
+            }
+            _ => {
+                return Err((
+                    "order",
+                    "a standing ticket needs an order number or a barcode".into(),
+                ));
+            }
+        };
+        let reference = match reference {
+            _ if is_guest => "guest list",
+            "" => "import",
+            number => number,
+        };
+        self.add_draft(Draft {
+            row: row.number,
+            identity,
+            reference: reference.into(),
+            contact,
+            event_ids,
+            parts,
+        })
+    }
+
+    /// Returns the key of the row's barcode, or 0.
+    fn barcode(&mut self, row: &Row<'_>, event_id: u64) -> Result<u64, Fault> {
+        let text = cells::code(row, "barcode")?;
+        if text.is_empty() {
+            return Ok(0);
+        }
+        if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
+            return Err((
+                "barcode",
+                format!(
+                    "\"{text:.40}\" could be guessed. A code needs at least {BARCODE_MIN} letters or digits"
+                ),
+            ));
+        }
+        let key = barcode_key(text);
+        match self.barcode_rows.insert((event_id, key), row.number) {
+            Some(other) => Err(("barcode", format!("row {other} has the same code"))),
+            None => Ok(key),
+        }
+    }
+
+    /// Returns at least one place.
+    fn places(
+        &mut self,
+        row: &Row<'_>,
+        event_id: u64,
+        quantity: Option<usize>,
+    ) -> Result<Vec<Place>, Fault> {
+        let places = match self.events[&event_id].1.find(row)? {
+            Named::Standing(section) => {
+                vec![Place::Named(SeatRef { section, seat: 0 }); quantity.unwrap_or(1)]
+            }
+            Named::Nothing(section) if self.kind == ImportKind::Guests => {
+                vec![Place::BestIn(section); quantity.unwrap_or(1)]
+            }
+            Named::Nothing(_) | Named::WholeRow(_) => {
+                return Err(("seat", "the row names no seat".into()));
+            }
+            Named::Seats(seats) => {
+                if let Some(other) = seats
+                    .iter()
+                    .find_map(|seat| self.seat_rows.insert((event_id, *seat), row.number))
+                {
+                    return Err(("seat", format!("row {other} has the same seat")));
+                }
+                seats.into_iter().map(Place::Named).collect()
+            }
+        };
+        self.places += places.len();
+        match quantity.filter(|quantity| *quantity != places.len()) {
+            Some(quantity) => Err((
+                "seat",
+                format!(
+                    "the number of tickets is {quantity}, but the number of seats is {}",
+                    places.len()
+                ),
+            )),
+            None => Ok(places),
+        }
+    }
+
+    /// Adds a row's tickets to their order.
+    fn add_draft(&mut self, new: Draft<'a>) -> Result<(), Fault> {
+        let at = *self
+            .known
+            .entry((new.event_ids[0], new.identity.clone()))
+            .or_insert(self.drafts.len());
+        let Some(draft) = self.drafts.get_mut(at) else {
+            self.drafts.push(new);
+            return Ok(());
+        };
+        let [first, next] = [&*draft, &new].map(|draft| draft.parts[0][0].place);
+        let are_different_seats =
+            first != next && matches!([first, next], [Place::Named(_), Place::Named(_)]);
+        if self.kind == ImportKind::Guests && !are_different_seats {
+            return Err((
+                "name",
+                format!(
+                    "row {} has the same guest. Combine the rows, or add email addresses",
+                    draft.row
+                ),
+            ));
+        }
+        if draft.parts[0].len() + new.parts[0].len() > TICKETS_MAX {
+            return Err((
+                "order",
+                format!(
+                    "an order can have {TICKETS_MAX} tickets. Give the others another order number"
+                ),
+            ));
+        }
+        if draft.contact == Person::default()
+            || draft.contact.mail.is_empty() && !new.contact.mail.is_empty()
+        {
+            draft.contact = new.contact;
+        }
+        draft
+            .parts
+            .iter_mut()
+            .zip(new.parts)
+            .for_each(|(tickets, more)| tickets.extend(more));
+        Ok(())
+    }
+
+    fn finish(mut self, is_announced: bool, changes: &mut Changes, report: &mut ImportReport) {
+        let (mut drafts, mut value) = (std::mem::take(&mut self.drafts), 0_i64);
+        // Guests without seats must not get those that later rows name.
+        drafts.sort_by_key(|draft| matches!(draft.parts[0][0].place, Place::BestIn(_)));
+        for draft in drafts {
+            let id = order_id(&changes.seller, &draft);
+            match self.exists(id, &draft) {
+                Ok(true) => report.existing += draft.parts[0].len(),
+                Ok(false) => {
+                    report.added += draft.parts[0].len();
+                    value = draft.parts.iter().flatten().fold(value, |sum, ticket| {
+                        sum.saturating_add(ticket.imported.price)
+                    });
+                    self.plan(id, draft, is_announced, changes);
+                }
+                Err((row, fault)) => report.fail(row, fault),
+            }
+        }
+        if let Some(currency) = self.currency {
+            (report.value, report.currency) = (currency.show(value), currency.code);
+        }
+    }
+
+    /// Returns whether an earlier import has made the order, or the row that contradicts that import.
+    fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, Fault)> {
+        let exists = draft
+            .event_ids
+            .iter()
+            .any(|event_id| self.events[event_id].0.sale.issued(id) > 0);
+        let differs = |row| {
+            (row, ("", "this was imported earlier with other tickets or dates. Remove the row, and change the order here".to_owned()))
+        };
+        for (event_id, tickets) in draft.event_ids.iter().zip(&draft.parts) {
+            let sale = &self.events[event_id].0.sale;
+            for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
+                match sale
+                    .imported_ticket(ticket.imported.barcode)
+                    .and_then(|number| sale.nth_order(number.order))
+                {
+                    Some(owner) if owner != id => {
+                        return Err((
+                            ticket.row,
+                            (
+                                "barcode",
+                                "the barcode was imported earlier with another order".into(),
+                            ),
+                        ));
+                    }
+                    None if exists => return Err(differs(ticket.row)),
+                    _ => {}
+                }
+            }
+            if exists && (sale.issued(id) as usize) < tickets.len() {
+                return Err(differs(draft.row));
+            }
+        }
+        Ok(exists)
+    }
+
+    fn plan(&self, id: OrderId, draft: Draft<'_>, is_announced: bool, changes: &mut Changes) {
+        let season = Vec::from_iter(
+            draft
+                .event_ids
+                .iter()
+                .filter(|_| draft.event_ids.len() > 1)
+                .copied()
+                .map(SaleId),
+        );
+        let contact = Arc::new(draft.contact);
+        for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.parts) {
+            let sale = &self.events[event_id].0.sale;
+            tickets.sort_by_key(|ticket| ticket.place);
+            let seat_rows =
+                Vec::from_iter(tickets.iter().filter_map(|ticket| match ticket.place {
+                    Place::Named(seat) => Some((seat, ticket.row)),
+                    Place::BestIn(_) => None,
+                }));
+            let order = Box::new(ImportedOrder {
+                id,
+                partner: changes.seller.partner,
+                channel: changes.seller.channel,
+                reference: PaymentReference::new(draft.reference.as_bytes()).unwrap_or_default(),
+                places: match tickets[0].place {
+                    Place::Named(_) => Places::Named {
+                        seats: seat_rows.iter().map(|(seat, _)| single(*seat)).collect(),
+                    },
+                    Place::BestIn(section) => Places::Best { section },
+                },
+                price_version: sale.price_list().map_or(0, |(version, _)| version),
+                tickets: tickets.iter().map(|ticket| ticket.imported).collect(),
+                contact: None,
+                is_announced,
+                season: season.clone(),
+            });
+            let person = (*contact != Person::default()).then(|| Arc::clone(&contact));
+            changes.add(
+                *event_id,
+                Planned {
+                    row: draft.row,
+                    item: Item::Order { order },
+                    person,
+                    seat_rows,
+                },
+            );
+            // With real names, the box office names each holder from an ID document.
+            let is_named =
+                |ticket: &Ticket| !ticket.holder.is_empty() && !sale.vault().terms().real_names;
+            for (place, ticket) in (0..).zip(tickets).filter(|(_, ticket)| is_named(ticket)) {
+                // The buyer's address lets an erasure find the holders too.
+                let person = Some(Arc::new(Person {
+                    name: ticket.holder,
+                    mail: contact.mail.clone(),
+                    ..Person::default()
+                }));
+                let item = Item::Holder {
+                    order: id,
+                    place,
+                    holder: Arc::default(),
+                };
+                changes.add(
+                    *event_id,
+                    Planned {
+                        person,
+                        ..Planned::new(ticket.row, item)
+                    },
+                );
+            }
+        }
+    }
+}
+
+/// Returns the ticket type that a row names by its ID or any of its names, or else the first one.
+fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, Fault> {
+    let (typed, types) = (cells::value(row, "ticket_type"), &prices.list.types);
+    let find = |is_same: &dyn Fn(&str) -> bool| {
+        types
+            .iter()
+            .position(|kind| is_same(&kind.id) || kind.names.iter().any(|(_, name)| is_same(name)))
+    };
+    let found = find(&|name| typed.is_empty() || name.eq_ignore_ascii_case(typed))
+        .or_else(|| find(&|name| fold(name) == fold(typed)));
+    found.map(|at| at as u16).ok_or_else(|| ("ticket_type", format!("the event has no ticket type \"{typed:.40}\". Add it under Prices, or leave this column out")))
+}
+
+/// Returns a UUIDv7. A season ticket's does not depend on its events, whose number shrinks as the season goes on.
+fn order_id(seller: &Seller, draft: &Draft<'_>) -> OrderId {
+    let event_id = if let [only] = draft.event_ids {
+        *only
+    } else {
+        0
+    };
+    let hash = seller.master.derive(
+        "imported order",
+        format!("{event_id} {}", draft.identity).as_bytes(),
+    );
+    let id = uuid::Builder::from_bytes(std::array::from_fn(|at| hash[at]));
+    OrderId(
+        id.with_version(uuid::Version::SortRand)
+            .with_variant(uuid::Variant::RFC4122)
+            .into_uuid()
+            .as_u128(),
+    )
+}

@@ -1,0 +1,197 @@
+//! What was read from a file, what importing it changes, and what is wrong with it.
+
+use std::collections::BTreeSet;
+
+use onsale_api::problem::Problem;
+use schemars::JsonSchema;
+use serde::Serialize;
+use sheets::{Row, Table};
+
+use crate::fields::Field;
+
+const ERRORS_MAX: usize = 1_000;
+const SAMPLE_ROWS: usize = 5;
+const NOTED_ROWS: usize = 8;
+
+#[derive(Debug, Default, Serialize, JsonSchema)]
+pub struct ImportReport {
+    /// The names of the file's sheets. A CSV file has one, which is empty.
+    pub sheets: Vec<String>,
+    pub sheet: String,
+    /// 0 if the file has no headings.
+    pub header_row: u32,
+    pub columns: Vec<ImportColumn>,
+    pub fields: Vec<ImportField>,
+    /// The numbers of the rows in each column's `sample`.
+    pub sample_rows: Vec<u32>,
+    /// The performances that the option `events` can name.
+    pub performances: Vec<ImportPerformance>,
+    /// The rules and ticket types that can take promo codes.
+    pub code_targets: Vec<ImportCodeTarget>,
+    /// Whether the option `date_order` is needed.
+    pub has_ambiguous_dates: bool,
+    /// Whether the option `skip_other_dates` applies to any row.
+    pub has_other_dates: bool,
+    /// The rows of data.
+    pub rows: usize,
+    /// The new tickets, seats, codes or vouchers. A season ticket counts once.
+    pub added: usize,
+    /// Those that are there already, and stay as they are.
+    pub existing: usize,
+    /// The value of the new ones, as a decimal. Empty if they have none.
+    pub value: String,
+    pub currency: String,
+    pub error_count: usize,
+    /// The first 1,000 errors, at most one for each row.
+    pub errors: Vec<ImportError>,
+    /// What was skipped or assumed.
+    pub notes: Vec<String>,
+    /// For a seat list without errors: the seating plan in pretix's format.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plan: Option<serde_json::Value>,
+    #[serde(skip)]
+    failed: BTreeSet<u32>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct ImportColumn {
+    pub number: u32,
+    pub heading: String,
+    pub sample: Vec<String>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct ImportField {
+    pub name: String,
+    /// 0 if it has none.
+    pub column: u32,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct ImportPerformance {
+    pub event_id: u64,
+    pub name: String,
+    /// The start by the venue's clocks, without an offset.
+    pub starts_at_local: Option<String>,
+    pub is_selected: bool,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct ImportCodeTarget {
+    /// The option that selects it: `rule` or `ticket_type`.
+    pub option: String,
+    pub id: String,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct ImportError {
+    /// 0 if the error concerns the whole file.
+    pub row: u32,
+    /// Empty if the error concerns the whole row.
+    pub field: String,
+    pub message: String,
+}
+
+/// A field, and what is wrong with it.
+pub(crate) type Fault = (&'static str, String);
+
+impl ImportReport {
+    pub(crate) fn of(table: &Table, fields: &[Field]) -> ImportReport {
+        let sample = Vec::from_iter(table.rows().take(SAMPLE_ROWS));
+        let columns = table.headings().into_iter().map(|(number, heading)| {
+            let text = |row: &Row<'_>| {
+                let cell = row.cells.iter().find(|cell| cell.column == number);
+                cell.map_or_else(String::new, |cell| format!("{:.60}", cell.text))
+            };
+            ImportColumn {
+                number,
+                heading: format!("{heading:.60}"),
+                sample: sample.iter().map(text).collect(),
+            }
+        });
+        let fields = fields.iter().map(|(name, _)| ImportField {
+            name: (*name).into(),
+            column: table.column(name).unwrap_or(0),
+        });
+        let mut report = ImportReport {
+            sheets: table.sheet_names.clone(),
+            sheet: table.sheet.name.clone(),
+            header_row: table.header_row,
+            columns: columns.collect(),
+            fields: fields.collect(),
+            sample_rows: sample.iter().map(|row| row.number).collect(),
+            rows: table.rows().len(),
+            ..ImportReport::default()
+        };
+        report.note_rows(
+            "Titles, totals and repeated headings are skipped",
+            &table.skipped,
+        );
+        if let Some(encoding) = table.sheet.guessed_encoding
+            && let Some(cell) = table.sheet.cells.iter().rfind(|cell| !cell.text.is_ascii())
+        {
+            report.notes.push(format!(
+                "The file was read as {encoding}. If \"{:.40}\" looks wrong, save it as XLSX.",
+                cell.text
+            ));
+        }
+        if report.rows == 0 {
+            report.refuse("the file has no rows below its headings");
+        }
+        report
+    }
+
+    pub(crate) fn fail(&mut self, row: u32, (field, message): Fault) {
+        if self.failed.insert(row) {
+            self.errors.push(ImportError {
+                row,
+                field: field.into(),
+                message,
+            });
+        }
+    }
+
+    /// Adds an error about the whole file.
+    pub(crate) fn refuse(&mut self, message: impl Into<String>) {
+        self.fail(0, ("", message.into()));
+    }
+
+    pub(crate) fn is_refused(&self) -> bool {
+        self.failed.contains(&0)
+    }
+
+    pub(crate) fn note_rows(&mut self, what: &str, rows: &[u32]) {
+        if !rows.is_empty() {
+            let first = Vec::from_iter(rows.iter().take(NOTED_ROWS).map(u32::to_string)).join(", ");
+            let more = if rows.len() > NOTED_ROWS {
+                format!(", … ({})", rows.len())
+            } else {
+                String::new()
+            };
+            self.notes.push(format!("{what}. Rows: {first}{more}"));
+        }
+    }
+
+    pub(crate) fn finished(mut self) -> ImportReport {
+        self.error_count = self.errors.len();
+        self.errors.sort_by_key(|error| error.row);
+        self.errors.truncate(ERRORS_MAX);
+        self
+    }
+
+    /// Refuses to import a file that has errors.
+    pub fn must_be_clean(&self) -> Result<(), Problem> {
+        let Some(ImportError { row, message, .. }) = self.errors.first() else {
+            return Ok(());
+        };
+        let place = if *row == 0 {
+            String::new()
+        } else {
+            format!("row {row}: ")
+        };
+        Err(
+            Problem::bad_request(format!("nothing was imported: {place}{message}"))
+                .with("errors", self.error_count),
+        )
+    }
+}

@@ -1,0 +1,246 @@
+//! Three performances in memory, with the real records, snapshots and invariants.
+
+mod atomicity;
+mod reading;
+mod using;
+
+use std::sync::{Arc, Mutex};
+
+use actors::codec::command::Scratch;
+use actors::codec::record;
+use actors::codec::snapshot::chapters;
+use actors::import_worker::take_step;
+use actors::season_coordinator::Events;
+use domain::command::{Command, Request, Service};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::import::ABORT_AFTER_MS;
+use domain::outcome::Outcome;
+use domain::price::List;
+use domain::rejection::Rejection;
+use domain::rules::SaleRules;
+use domain::season::StepReply;
+use domain::{PriceList, Sale};
+use onsale_api::time_zone::Zone;
+use onsale_engine::privacy::Master;
+use proto::channel::v1::SeatMap;
+use serde_json::{Value, json};
+use tokio::sync::Notify;
+
+use super::*;
+
+/// In November 2026. The performances are on 1, 2 and 3 March 2027.
+const START_MS: u64 = 1_795_000_000_000;
+const SHOP: PartnerId = PartnerId(1);
+const HALL: &str =
+    "Section,Row,Seat,Places\nStalls,A,1-10,\nStalls,B,1-10,\nCircle,A,1-4,\nPit,,,2000\n";
+
+struct Theatre {
+    state: Mutex<State>,
+    map: Arc<SeatMap>,
+    died: Notify,
+}
+
+struct State {
+    sales: Vec<Sale>,
+    now_ms: u64,
+    /// What the importing node and the leaders have sent.
+    sent: Vec<(usize, Service)>,
+    /// Runs before the command with this index, and returns whether the importing node dies.
+    interruption: Option<(usize, Interruption)>,
+}
+
+type Interruption = fn(&mut State) -> bool;
+
+impl State {
+    fn apply<'a>(
+        &mut self,
+        event: usize,
+        command: impl Into<Command<'a>>,
+    ) -> Result<(), Rejection> {
+        self.now_ms += 1;
+        let key = IdempotencyKey(u128::from(self.now_ms) << 80);
+        let request = Request {
+            partner: SHOP,
+            channel: ChannelId(1),
+            key,
+            hash: 0,
+            command: command.into(),
+        };
+        let (mut bytes, mut scratch) = (Vec::new(), Scratch::default());
+        record::encode(&request, &mut bytes).expect("fits a record");
+        let sale = &mut self.sales[event];
+        let outcome = sale.apply(
+            self.now_ms,
+            &record::decode(&bytes, &mut scratch).unwrap(),
+            &mut Vec::new(),
+        );
+        assert_eq!(domain::invariants::check(sale), []);
+        // Each command finds a new leader, which has only a snapshot.
+        *sale = Sale::restore(chapters::read(&chapters::write(&sale.export())).unwrap()).unwrap();
+        match outcome {
+            Outcome::Done(_) => Ok(()),
+            Outcome::Rejected(why) => Err(why),
+        }
+    }
+}
+
+#[async_trait::async_trait]
+impl Events for Theatre {
+    async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
+        {
+            let mut state = self.state.lock().unwrap();
+            let interruption = state.interruption.filter(|(at, _)| *at == state.sent.len());
+            if !interruption.is_some_and(|(_, dies)| dies(&mut state)) {
+                let event = event.0 as usize - 1;
+                state.sent.push((event, command.clone()));
+                return state
+                    .apply(event, command.clone())
+                    .map_or_else(StepReply::Refused, |()| StepReply::Done);
+            }
+        }
+        self.died.notify_one();
+        std::future::pending().await
+    }
+}
+
+impl Theatre {
+    fn new() -> Theatre {
+        let drawn = seat_list(
+            HALL.as_bytes(),
+            SeatListQuery {
+                name: "Hall".into(),
+                ..Default::default()
+            },
+        )
+        .unwrap();
+        let hall = plan::read(
+            drawn.plan.unwrap().to_string().as_bytes(),
+            &plan::Options::default(),
+        )
+        .unwrap();
+        let mut list = List::plain(&vec![5_000; hall.venue.categories()]);
+        list.types[0].tax_ppm = 70_000;
+        let prices = Arc::new(PriceList {
+            list,
+            source: String::new(),
+        });
+        let mut state = State {
+            sales: Vec::new(),
+            now_ms: START_MS,
+            sent: Vec::new(),
+            interruption: None,
+        };
+        for event in 0..3 {
+            state.sales.push(
+                Sale::new(
+                    &hall.venue,
+                    SaleRules {
+                        test_mode: true,
+                        ..SaleRules::default()
+                    },
+                    7,
+                )
+                .unwrap(),
+            );
+            state.sales[event].raise_level(3);
+            state
+                .apply(event, Command::SetPrices(Arc::clone(&prices)))
+                .unwrap();
+            state.apply(event, Command::OpenSale).unwrap();
+        }
+        Theatre {
+            state: Mutex::new(state),
+            map: Arc::new(hall.seat_map),
+            died: Notify::new(),
+        }
+    }
+
+    fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
+        work(&mut self.state.lock().unwrap())
+    }
+
+    fn sale(&self, event: usize) -> Sale {
+        self.with(|state| state.sales[event].clone())
+    }
+
+    /// Returns the places that are sold, held and blocked in each event.
+    fn taken(&self) -> [[u32; 3]; 3] {
+        [0, 1, 2]
+            .map(|event| self.sale(event).counts())
+            .map(|it| [it.sold, it.held, it.blocked])
+    }
+
+    fn check(&self, query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
+        let performances = [1, 2, 3].map(|day: i8| Performance {
+            event_id: day as u64,
+            name: "Hamlet".into(),
+            starts_at: Some(jiff::civil::date(2027, 3, day).at(19, 30, 0, 0)),
+        });
+        let (query, zone) = (
+            serde_json::from_value(query).unwrap(),
+            Zone::find("Europe/Berlin").unwrap(),
+        );
+        let file = File::read(
+            file.as_ref(),
+            query,
+            1,
+            performances.into(),
+            &zone,
+            START_MS,
+        )
+        .unwrap();
+        let event = |performance: Performance| Event {
+            sale: self.sale(performance.event_id as usize - 1),
+            map: Arc::clone(&self.map),
+            performance,
+        };
+        let events = file.events().into_iter().map(event).collect();
+        check(
+            file,
+            events,
+            Seller {
+                partner: SHOP,
+                channel: ChannelId(1),
+                master: Arc::new(Master::new(&[1; 32])),
+            },
+        )
+        .unwrap()
+    }
+
+    /// Returns the number of new and of existing entries, unless the import was aborted or its node died.
+    async fn import(&self, query: Value, file: &str) -> Option<(usize, usize)> {
+        let (report, changes) = self.check(query, file);
+        report.must_be_clean().unwrap();
+        let id = self.with(|state| u128::from(state.now_ms));
+        let importing = async {
+            for (event_id, begin) in changes.beginnings(id) {
+                assert_eq!(self.ask(SaleId(event_id), &begin).await, StepReply::Done);
+            }
+            report.added == 0 || changes.commit(self, id).await.is_ok()
+        };
+        let is_done = tokio::select! {
+            is_done = importing => is_done,
+            () = self.died.notified() => false,
+        };
+        self.with(|state| {
+            (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
+        });
+        // The home comes last, so the others first find it undecided.
+        for event in [2, 1, 0].repeat(5) {
+            if let Some(import) = self.sale(event).desk().imports.current.clone() {
+                take_step(
+                    self,
+                    &import,
+                    import.step_due(self.with(|state| state.now_ms)).unwrap(),
+                )
+                .await;
+            }
+        }
+        assert!((0..3).all(|event| self.sale(event).check_no_import().is_ok()));
+        is_done.then_some((report.added, report.existing))
+    }
+}
+
+fn kind(kind: &str) -> Value {
+    json!({ "kind": kind })
+}

@@ -1,0 +1,133 @@
+//! An import is all or nothing, whichever of its commands is interrupted.
+
+use std::collections::BTreeSet;
+
+use domain::command::{HoldLine, PlaceHold};
+use domain::ids::{BuyerId, HoldId, SeatRef};
+
+use super::*;
+
+const SEASON: &str = "Order,Barcode,Section,Row,Seat,Price,Name\nS1,1111,Stalls,A,1,100,Ada\nS2,2222,Stalls,A,2,100,Bo\n";
+/// Three events begin, stage, vote and are told; the home decides.
+const COMMANDS: usize = 13;
+
+#[tokio::test]
+async fn death_of_the_importing_node_leaves_all_or_nothing() {
+    let house_seats = (
+        json!({ "kind": "house-seats", "events": "1,2,3" }),
+        "Row,Seat\nB,1-2\n",
+        [0, 0, 2],
+    );
+    for (query, file, all) in [(kind("season-tickets"), SEASON, [2, 0, 0]), house_seats] {
+        let mut outcomes = BTreeSet::new();
+        for at in 0..COMMANDS {
+            let theatre = Theatre::new();
+            theatre.with(|state| state.interruption = Some((at, |_| true)));
+            assert_eq!(theatre.import(query.clone(), file).await, None);
+            let taken = theatre.taken();
+            outcomes.insert(taken);
+
+            // Commands that were delayed change nothing.
+            for (event, command) in theatre.with(|state| state.sent.clone()) {
+                let _ = theatre.with(|state| state.apply(event, command));
+            }
+            assert_eq!(theatre.taken(), taken);
+            theatre.import(query.clone(), file).await.unwrap();
+            assert_eq!(theatre.taken(), [all; 3], "after command {at}");
+        }
+        assert_eq!(outcomes, BTreeSet::from([[[0; 3]; 3], [all; 3]]));
+    }
+}
+
+#[tokio::test]
+async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
+    fn buy(state: &mut State) -> bool {
+        let (lines, seats) = (
+            &[HoldLine::Seats { count: 1 }],
+            &[SeatRef {
+                section: 0,
+                seat: 1,
+            }],
+        );
+        let hold = PlaceHold {
+            hold: HoldId(9),
+            buyer: BuyerId(9),
+            ttl_ms: 0,
+            lines,
+            seats,
+            sections: &[],
+            token: None,
+            wishes: None,
+        };
+        let _ = state.apply(2, Command::PlaceHold(hold));
+        false
+    }
+    let mut outcomes = BTreeSet::new();
+    for at in 0..COMMANDS {
+        let theatre = Theatre::new();
+        theatre.with(|state| state.interruption = Some((at, buy)));
+        outcomes.insert((
+            theatre.import(kind("season-tickets"), SEASON).await,
+            theatre.taken(),
+        ));
+    }
+    assert_eq!(
+        outcomes,
+        BTreeSet::from([
+            (None, [[0; 3], [0; 3], [0, 1, 0]]),
+            (Some((2, 0)), [[2, 0, 0]; 3])
+        ])
+    );
+}
+
+#[tokio::test]
+async fn staged_orders_cannot_be_released_or_reset() {
+    fn meddle(state: &mut State) -> bool {
+        let hold = state.sales[1].holds().next().unwrap().id;
+        assert!(state.apply(1, Command::ReleaseHold { hold }).is_err());
+        assert_eq!(
+            state.apply(1, Command::ReopenSale),
+            Err(Rejection::ImportUnderWay)
+        );
+        false
+    }
+    let theatre = Theatre::new();
+    theatre.with(|state| state.interruption = Some((COMMANDS - 3, meddle)));
+    assert_eq!(
+        theatre.import(kind("season-tickets"), SEASON).await,
+        Some((2, 0))
+    );
+    assert_eq!(theatre.taken(), [[2, 0, 0]; 3]);
+}
+
+#[tokio::test]
+async fn largest_order_fits_behind_a_full_batch() {
+    let small = (0..60).map(|order| format!("N{order},Pit,1,Guest Number {order}\n"));
+    let file = format!(
+        "Order,Section,Quantity,Name\n{}Big,Pit,1000,Ada\nLast,Pit,1,Bo\n",
+        String::from_iter(small)
+    );
+    assert_eq!(
+        Theatre::new().import(kind("orders"), &file).await,
+        Some((1_061, 0))
+    );
+}
+
+#[tokio::test]
+async fn cancellation_reaches_orders_that_were_still_staged() {
+    let theatre = Theatre::new();
+    theatre.with(|state| {
+        state.interruption = Some((COMMANDS - 3, |state| {
+            state.apply(1, Service::CancelEvent).is_err()
+        }))
+    });
+    theatre
+        .import(kind("season-tickets"), SEASON)
+        .await
+        .unwrap();
+    assert!(theatre.sale(1).is_sweep_due(START_MS));
+    theatre
+        .with(|state| state.apply(1, Service::SweepOrders))
+        .unwrap();
+    assert_eq!(theatre.taken(), [[2, 0, 0], [0; 3], [2, 0, 0]]);
+}

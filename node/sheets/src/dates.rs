@@ -1,0 +1,45 @@
+//! The dates of workbooks, which are numbers of days with a format.
+
+use jiff::SignedDuration;
+use jiff::civil::date;
+
+const DAYS_MAX: f64 = 2_900_000.0;
+
+/// Returns the IDs of the built-in formats for dates and times, including the East Asian ones.
+pub(crate) fn built_in_formats() -> impl Iterator<Item = u32> {
+    [14..=22, 27..=36, 45..=47, 50..=58].into_iter().flatten()
+}
+
+/// Returns whether a custom format shows a date or a time. Literal text, colours and currencies do not count.
+pub(crate) fn is_format(format: &str) -> bool {
+    let unquoted = format.split('"').step_by(2);
+    let codes = unquoted
+        .flat_map(|part| part.split(['[', ']']).step_by(2))
+        .collect::<String>();
+    codes.contains(['d', 'D', 'y', 'Y', 'h', 'H'])
+        && !codes.replace(".000", "").contains(['0', '#'])
+}
+
+/// Writes a number of days as `2027-02-01 19:30`, `2027-02-01` or `19:30`.
+pub fn from_serial(days: &str, counts_from_1904: bool) -> Option<String> {
+    let days = days
+        .parse::<f64>()
+        .ok()
+        .filter(|days| (0.0..DAYS_MAX).contains(days))?;
+    let epoch = if counts_from_1904 {
+        date(1904, 1, 1)
+    } else {
+        date(1899, 12, 30)
+    };
+    let minutes = (days * 1_440.0).round() as i64;
+    let at = epoch
+        .at(0, 0, 0, 0)
+        .checked_add(SignedDuration::from_secs(minutes * 60))
+        .ok()?;
+    let format = match minutes {
+        ..1_440 => "%H:%M",
+        _ if minutes % 1_440 == 0 => "%Y-%m-%d",
+        _ => "%Y-%m-%d %H:%M",
+    };
+    Some(at.strftime(format).to_string())
+}

@@ -1,0 +1,333 @@
+//! Finds the table in a file: its sheet, its header, the column of each field, and the rows that are data.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::Range;
+
+use units::text::fold;
+
+use crate::{Cell, Sheet};
+
+/// The header is looked for in this many rows that are not blank.
+const HEADER_ROWS_MAX: usize = 30;
+const HEADING_BYTES_MAX: usize = 100;
+const COLUMNS_MAX: usize = 500;
+const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
+
+/// Choices that override the detection.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    pub sheet: Option<String>,
+    /// 0 if there is no header.
+    pub header_row: Option<u32>,
+    /// Columns by field. 0 leaves the field out.
+    pub columns: BTreeMap<String, u32>,
+}
+
+#[derive(Debug)]
+pub struct Table {
+    /// The names of all sheets. A CSV file has one, which is empty.
+    pub sheet_names: Vec<String>,
+    pub sheet: Sheet,
+    /// 0 if there is no header.
+    pub header_row: u32,
+    /// The rows that were left out as titles, totals, footers or repeated headers.
+    pub skipped: Vec<u32>,
+    columns: Columns,
+    /// The cells of each row of data.
+    data: Vec<Range<usize>>,
+    /// The number of fields in the header of a CSV file, and in a typical row.
+    widths: (u32, u32),
+}
+
+#[derive(Clone, Copy)]
+pub struct Row<'a> {
+    pub number: u32,
+    pub cells: &'a [Cell],
+    table: &'a Table,
+}
+
+type Columns = BTreeMap<&'static str, u32>;
+/// Each field with its folded headings, the best first.
+type Headings = Vec<(&'static str, Vec<String>)>;
+
+impl Table {
+    /// Reads a file. Each field comes with the headings, besides its name, that mean it.
+    pub fn read(
+        file: &[u8],
+        fields: &[(&'static str, &[&str])],
+        options: &Options,
+    ) -> io::Result<Table> {
+        let headings: Headings = fields
+            .iter()
+            .map(|(field, others)| {
+                (
+                    *field,
+                    others
+                        .iter()
+                        .chain([field])
+                        .map(|heading| fold(heading))
+                        .collect(),
+                )
+            })
+            .collect();
+        let sheets = crate::read(file)?;
+        let sheet_names: Vec<String> = sheets.iter().map(|sheet| sheet.name.clone()).collect();
+        let is_meant = |sheet: &Sheet| {
+            options
+                .sheet
+                .as_ref()
+                .is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
+        };
+        let sheet = sheets
+            .into_iter()
+            .filter(is_meant)
+            .min_by_key(|sheet| Reverse(map(header(sheet, &headings), &headings).len()));
+        let sheet = sheet.ok_or_else(|| {
+            io::Error::other(if sheet_names.is_empty() {
+                "the file is empty"
+            } else {
+                "the file has no sheet with that name"
+            })
+        })?;
+        let header = match options.header_row {
+            Some(number) => rows(&sheet)
+                .find(|row| row[0].row == number)
+                .unwrap_or_default(),
+            None => header(&sheet, &headings),
+        };
+        let header_row = options
+            .header_row
+            .or(header.first().map(|cell| cell.row))
+            .unwrap_or(0);
+        let mut columns = map(header, &headings);
+        columns.retain(|_, column| !options.columns.values().any(|chosen| *chosen == *column));
+        columns.extend(
+            fields
+                .iter()
+                .filter_map(|(field, _)| Some((*field, *options.columns.get(*field)?))),
+        );
+        columns.retain(|_, column| *column > 0);
+        let (data, skipped) = split(&sheet, header_row, header);
+        let typical = median(data.iter().map(|cells| sheet.cells[cells.start].row_width));
+        let widths = (
+            header.first().map_or(typical, |cell| cell.row_width),
+            typical,
+        );
+        Ok(Table {
+            sheet_names,
+            sheet,
+            header_row,
+            skipped,
+            columns,
+            data,
+            widths,
+        })
+    }
+
+    pub fn column(&self, field: &str) -> Option<u32> {
+        self.columns.get(field).copied()
+    }
+
+    pub fn has(&self, field: &str) -> bool {
+        self.columns.contains_key(field)
+    }
+
+    /// Returns the heading of each column that is in use, by its number. A heading may be empty.
+    pub fn headings(&self) -> BTreeMap<u32, &str> {
+        let mut headings = BTreeMap::new();
+        for cell in self
+            .sheet
+            .cells
+            .iter()
+            .filter(|cell| cell.row >= self.header_row && cell.column as usize <= COLUMNS_MAX)
+        {
+            headings
+                .entry(cell.column)
+                .or_insert(if cell.row == self.header_row {
+                    &*cell.text
+                } else {
+                    ""
+                });
+        }
+        headings
+    }
+
+    pub fn rows(&self) -> impl ExactSizeIterator<Item = Row<'_>> {
+        self.data.iter().map(move |cells| {
+            let cells = &self.sheet.cells[cells.clone()];
+            Row {
+                number: cells[0].row,
+                cells,
+                table: self,
+            }
+        })
+    }
+}
+
+impl<'a> Row<'a> {
+    pub fn cell(&self, field: &str) -> Option<&'a Cell> {
+        let column = self.table.column(field)?;
+        self.cells.iter().find(|cell| cell.column == column)
+    }
+
+    /// Returns a field's text, which is empty if the cell is blank or the field has no column.
+    pub fn text(&self, field: &str) -> &'a str {
+        let text = self.cell(field).map_or("", |cell| &*cell.text);
+        // Exports protect text from spreadsheets as `="007"` or `'007`.
+        let formula = text
+            .strip_prefix("=\"")
+            .and_then(|rest| rest.strip_suffix('"'));
+        formula
+            .or(text
+                .strip_prefix('\'')
+                .filter(|rest| !rest.starts_with(char::is_alphabetic)))
+            .unwrap_or(text)
+    }
+
+    /// Returns why the row's fields cannot be trusted, if they cannot.
+    pub fn fault(&self) -> Option<String> {
+        self.fault_with_dates(&[])
+    }
+
+    /// Works like `fault` for a table in which these fields are dates or times.
+    pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
+        let ((header, typical), last) = (self.table.widths, self.cells.last()?);
+        if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
+            return Some("the row has too many columns. Put quotation marks around values that contain the separator".into());
+        }
+        let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
+        inexact.find_map(|cell| {
+            let (field, _) = self.table.columns.iter().find(|(_, column)| **column == cell.column)?;
+            let text = &cell.text;
+            if cell.is_date && !dates.contains(field) {
+                Some(format!("the spreadsheet has turned a value into the date {text:.40}. Format the column as text and enter it again"))
+            } else if text.starts_with(['=', '#']) {
+                Some(format!("the formula \"{text:.40}\" has no usable result. Replace it with its value"))
+            } else {
+                None
+            }
+        })
+    }
+}
+
+fn rows(sheet: &Sheet) -> impl DoubleEndedIterator<Item = &[Cell]> {
+    sheet.cells.chunk_by(|a, b| a.row == b.row)
+}
+
+fn median<T: Ord + Copy + Default>(values: impl Iterator<Item = T>) -> T {
+    let mut values = Vec::from_iter(values);
+    values.sort_unstable();
+    values
+        .get(values.len().saturating_sub(1) / 2)
+        .copied()
+        .unwrap_or_default()
+}
+
+/// Returns the columns that a row would give to the fields if it were the header.
+fn map(row: &[Cell], headings: &Headings) -> Columns {
+    let short = row
+        .iter()
+        .take(COLUMNS_MAX)
+        .filter(|cell| cell.text.len() <= HEADING_BYTES_MAX);
+    // A unit may follow in brackets.
+    let mut cells = Vec::from_iter(short.map(|cell| {
+        (
+            fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default()),
+            cell.column,
+        )
+    }));
+    let found = headings.iter().filter_map(|(field, known)| {
+        // The field's own name, which is last, beats the others.
+        let at = known
+            .last()
+            .into_iter()
+            .chain(known)
+            .find_map(|known| cells.iter().position(|(text, _)| text == known))?;
+        Some((*field, cells.remove(at).1))
+    });
+    found.collect()
+}
+
+/// Returns the header's cells, or none.
+fn header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
+    let top = Vec::from_iter(rows(sheet).take(HEADER_ROWS_MAX));
+    let scores = Vec::from_iter(top.iter().map(|row| map(row, headings).len()));
+    let widest = top.iter().map(|row| row.len()).max().unwrap_or(0);
+    let typical = median(rows(sheet).rev().take(1_000).map(<[Cell]>::len));
+    let first_full = top
+        .iter()
+        .position(|row| row.len() >= typical.max(widest / 2 + 1))
+        .unwrap_or(0);
+    // One known word can also be a title, or a value in a table whose headings are unknown.
+    let is_plausible = |at: &usize| match scores[*at] {
+        0 => false,
+        1 => {
+            typical == 1
+                || top[*at].len() > 1
+                    && (*at <= first_full || top[*at - 1][0].row + 1 < top[*at][0].row)
+        }
+        _ => true,
+    };
+    let best = (0..top.len())
+        .filter(is_plausible)
+        .min_by_key(|at| Reverse((scores[*at], top[*at].len())));
+    match best {
+        Some(at) if top[at].len() == 1 && scores.get(at + 1) == Some(&1) => top[at + 1],
+        Some(at) => top[at],
+        None => {
+            let is_value =
+                |cell: &Cell| cell.text.contains(|it: char| it.is_numeric() || it == '@');
+            top.get(first_full)
+                .copied()
+                .filter(|row| row.len() > 1 && !row.iter().any(is_value))
+                .unwrap_or_default()
+        }
+    }
+}
+
+/// Returns the cells of each row of data, and the numbers of the other rows besides the header.
+fn split(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usize>>, Vec<u32>) {
+    // A footer such as "Printed on 3 May" stands alone, below a blank row.
+    let is_remark = |row: &[Cell]| matches!(row, [only] if only.text.contains(' ') && only.text.contains(|it: char| it.is_numeric() || it == ':'));
+    let all = Vec::from_iter(rows(sheet));
+    let remarks = all
+        .iter()
+        .rev()
+        .take_while(|row| header.len() > 1 && is_remark(row))
+        .count();
+    let footer = ((all.len() - remarks).max(1)..all.len())
+        .find(|at| all[at - 1][0].row + 1 < all[*at][0].row);
+    let (mut data, mut skipped, mut start) = (Vec::new(), Vec::new(), 0);
+    for (at, row) in all.iter().enumerate() {
+        let number = row[0].row;
+        let is_header = row
+            .iter()
+            .map(|cell| &cell.text)
+            .eq(header.iter().map(|cell| &cell.text));
+        if number > header_row
+            && !is_header
+            && !is_total(&row[0])
+            && footer.is_none_or(|first| at < first)
+        {
+            data.push(start..start + row.len());
+        } else if number != header_row {
+            skipped.push(number);
+        }
+        start += row.len();
+    }
+    (data, skipped)
+}
+
+fn is_total(cell: &Cell) -> bool {
+    if cell.text.len() > HEADING_BYTES_MAX {
+        return false;
+    }
+    let words = cell
+        .text
+        .split([' ', ':', '：', '(', ')'])
+        .filter(|word| !word.starts_with(char::is_numeric));
+    let text = words.collect::<String>().to_lowercase();
+    TOTALS.split(' ').any(|word| word == text)
+}

@@ -1,0 +1,162 @@
+//! Imports through the HTTP API of real nodes: at the door, in refunds and erasures, and when a node dies.
+
+use onsale::config::Config;
+use serde_json::{Value, json};
+use tools::load::venue;
+
+use crate::admin::ask::{Asked, event, post, put, until};
+
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 30 }\n";
+
+#[track_caller]
+fn done(asked: Asked) -> Value {
+    let answer = asked.send(1);
+    assert!(answer.status < 300, "{}", answer.text());
+    answer.json()
+}
+
+#[test]
+fn promo_codes_are_added_all_or_none() {
+    let path = format!("/v1/events/{}", event("Codes"));
+    let prices = PRICES.replace("Any", "Front = 30, Middle = 30, Back")
+        + "rule = { id = 'vip', kind = 'percent', off = 50, uses_per_code = 1 }";
+    done(put(&format!("{path}/prices"), &prices));
+    let import = |file: &str| post(&format!("{path}/imports?kind=promo-codes"), file);
+    assert!(
+        import("Code\nAB-12\n1.2E+11\n")
+            .send(0)
+            .text()
+            .contains("row 3")
+    );
+    for (file, counts) in [("Code\nAB-12\nn/a\n", [1, 0]), ("ab12\nCD-34\n", [1, 1])] {
+        let report = done(import(file));
+        assert_eq!([&report["added"], &report["existing"]], counts);
+    }
+}
+
+#[test]
+fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
+    let local = crate::nodes::start(1, Config::default());
+    let call = |method, path: &str, body: &str| {
+        let answer = Asked::by(&local, method, path)
+            .body(body)
+            .send_to(&local.nodes()[0].http_address);
+        assert!(answer.status < 300, "{path}: {}", answer.text());
+        answer.json()
+    };
+    let plan = call(
+        "POST",
+        "/v1/plans/seat-list?name=Hall",
+        "Row,Seat,Band\nA,1-9,Any\n",
+    )["plan"]
+        .to_string();
+    let event = call("POST", "/v1/events?name=Migrated", &plan)["event_id"].clone();
+    let path = |tail: &str| format!("/v1/events/{event}/{tail}");
+    call("PUT", &path("prices"), PRICES);
+    let file = "Order,Barcode,Seat,Price,Email,Attendee\nK7,Old-1,A1,20,ada@example.org,Ada Byron\nK7,77-123,A2,20,,\nK7,0555,A3,20,,\n";
+    assert_eq!(
+        call("POST", &path("imports?kind=orders"), file)["value"],
+        "60.00"
+    );
+    let order = until("the order is listed", || {
+        let listed = call("GET", &format!("/v1/orders?event={event}"), "");
+        listed["orders"][0]["order_id"].as_str().map(str::to_owned)
+    });
+    let scan = |by: &str, text: &str| {
+        call(
+            "POST",
+            &path("gate/redeem"),
+            &json!({ "gate": "main", by: text }).to_string(),
+        )["reason"]
+            .clone()
+    };
+
+    assert_eq!(
+        [
+            scan("code", "OLD-1"),
+            scan("name", "Old-1"),
+            scan("code", "Old-2")
+        ],
+        ["", "already_redeemed", "invalid"]
+    );
+    call(
+        "POST",
+        &path(&format!("orders/{order}/tickets/2/reissue")),
+        "",
+    );
+    assert_eq!(scan("number", "77-123"), "revoked");
+
+    call(
+        "POST",
+        "/v1/subjects/erase",
+        r#"{"mail": "ada@example.org"}"#,
+    );
+    let bundle = call("GET", &path("gate/bundle"), "");
+    assert!(!bundle.to_string().contains("Byron"));
+    let offline = tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
+    let reasons = ["0555", "77-123"].map(|code| {
+        offline
+            .judge(&offline.read(code, 0).unwrap(), &Default::default())
+            .reason
+    });
+    assert_eq!(reasons, ["", "revoked"]);
+
+    call("POST", &path(&format!("orders/{order}/refund")), "{}");
+    assert_eq!(scan("code", "0555"), "canceled");
+    assert!(call("GET", &path("debts"), "").to_string().contains(&order));
+}
+
+#[test]
+#[ignore = "slow: waits until the cluster gives up on the import"]
+fn cluster_ends_the_import_of_a_node_that_died() {
+    const GUESTS: u64 = 3_000;
+    let mut local = crate::nodes::start(3, Config::default());
+    let addresses = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
+    let created =
+        Asked::by(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));
+    let event = created.send_to(&addresses[0]).json()["event_id"]
+        .as_u64()
+        .unwrap();
+    let leader = local
+        .index_of(until("somebody leads", || {
+            local.api().event(event).ok()?.leader
+        }))
+        .unwrap();
+    let (path, other) = (format!("/v1/events/{event}"), &addresses[(leader + 1) % 3]);
+    let file = format!(
+        "Name\n{}",
+        String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
+    );
+    let import = |local: &tools::local::Local| {
+        Asked::by(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
+    };
+    let seats = |local: &tools::local::Local| {
+        let summary = Asked::by(local, "GET", &path).send_to(other).json();
+        summary["seats"]["held"]
+            .as_u64()
+            .zip(summary["seats"]["sold"].as_u64())
+    };
+
+    let first = import(&local);
+    std::thread::scope(|scope| {
+        scope.spawn(move || first.send_to(other).status);
+        until("rows are staged", || {
+            seats(&local).filter(|seats| *seats != (0, 0))
+        });
+        local.kill(leader);
+    });
+    // The import cannot end sooner unless it was decided, and `until` allows too little time for this too.
+    std::thread::sleep(std::time::Duration::from_millis(
+        domain::import::ABORT_AFTER_MS,
+    ));
+    let (_, sold) = until("no seat is held", || {
+        seats(&local).filter(|(held, _)| *held == 0)
+    });
+    assert!([0, GUESTS].contains(&sold), "{sold}");
+    until("the import is repeated", || {
+        (import(&local).send_to(other).status == 200).then_some(())
+    });
+    until("each guest has one seat", || {
+        seats(&local).filter(|seats| *seats == (0, GUESTS))
+    });
+}
