@@ -202,13 +202,20 @@ impl Admin {
         let name = email.and_then(|email| team::username(email).ok());
         let name = name.ok_or_else(|| {
             refused(
-                "the provider sent no verified email address. Verify yours there, and try again"
+                "the provider sent no verified email address. Verify yours there, or have its administrator add the email claim"
                     .into(),
             )
         })?;
         let map = self.parts.cluster.map();
-        let key = usernames::named(&map, &name)
-            .find(|key| member(key).is_some() && served_by(key) == owner);
+        let own = usernames::named(&map, &name)
+            .filter(|key| member(key).is_some() && served_by(key) == owner);
+        // The platform's provider may find the address in several teams.
+        let key = own.min_by_key(|key| {
+            (
+                self.member_view(key, None).status.ends_with("expired"),
+                !usernames::organiser_of(key).is_empty(),
+            )
+        });
         let key = key.ok_or_else(|| {
             refused(format!(
                 "{name} is not in the team. Ask for an invitation to this address"

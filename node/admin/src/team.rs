@@ -157,19 +157,23 @@ impl Admin {
         let before = self.managed(by, key_id)?;
         let mut after = before.clone();
         let access = after.access.get_or_insert_default();
+        let until_ms = access.until_ms;
         let roles = self.grant(by, &request, access)?;
-        if before.key_id == by.key_id && !roles.may_manage(by.role) {
-            let why = "you cannot give up your own permission to manage the team. Ask a colleague to change your roles";
+        if before.key_id == by.key_id && (!roles.may_manage(by.role) || access.until_ms != until_ms)
+        {
+            let why = "you cannot end your own access or your permission to manage the team. Ask a colleague";
             return Err(Problem::new(Reason::Forbidden, why).into());
         }
         if !roles.has(Role::BoxOffice) {
             access.all_orders = None;
             after.partner = 0;
         }
-        if served_by(&before) != served_by(&after) {
-            // The organiser may have seen the earlier links, and chose where they lead.
-            after.salt = salt()?.into();
-            after.access.get_or_insert_default().console_url.clear();
+        if !served_by(&before).is_empty() && served_by(&after).is_empty() {
+            // The organiser may know the password or a link, so the member has to join again.
+            let access = after.access.get_or_insert_default();
+            access.password_hash = password::unset(salt()?);
+            access.invited_until_ms = self.now_ms() + INVITATION_MS;
+            access.console_url.clear();
         }
         self.replace_key(&before, &after).await?;
         Ok(self.member_view(&after, Some(by)))
@@ -227,7 +231,9 @@ impl Admin {
             .as_deref()
             .map(|text| requests::instant("until", text))
             .transpose()?;
-        if until_ms.is_some_and(|until_ms| until_ms <= self.now_ms()) {
+        if until_ms.is_some_and(|until_ms| {
+            until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
+        }) {
             return Err(Problem::bad_request(
                 "the end of access must be in the future",
             ));

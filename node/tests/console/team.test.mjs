@@ -13,6 +13,13 @@ const PASSWORD = "correct horse battery";
 const inside = (page) => page.waitForSelector("body.inside main:not([aria-busy]) h1");
 const session = (page) => page.evaluate(() => fetch("/v1/session").then((answer) => answer.json()));
 
+/** Decodes the plain text of an email. */
+function textOf(message) {
+  const [, head, body] = /(Content-Type: text\/plain.*?)\r\n\r\n(.*?)(?:\r\n--|$)/is.exec(message);
+  if (/quoted-printable/i.test(head)) return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replaceAll("=", "%"));
+  return /base64/i.test(head) ? Buffer.from(body, "base64").toString() : body;
+}
+
 async function fillIn(within, fields, label) {
   for (const [name, value] of Object.entries(fields)) await within.getByLabel(new RegExp(`^${name}`)).fill(value);
   await press(within, label);
@@ -76,14 +83,14 @@ test("without a mail server, an organiser passes on a link, and later changes an
 test("invitations and password resets arrive by email", async (t) => {
   const { port, messages } = await smtpServer(t);
   await rig.node.call("PUT", "/v1/mail-server?organiser=Arena", { host: "127.0.0.1", port, security: "none", sender: "office@arena.example" });
-  const linkIn = async (at) => /http:\S+#\w+=[\w.-]+/.exec((await until("the email arrives", () => messages[at])).text)[0];
+  const linkIn = async (at) => /http:\S+#\w+=[\w.-]+/.exec(textOf(await until("the email arrives", () => messages[at])))[0];
   const invite = (email, roles) => rig.node.call("POST", "/v1/team", { email, roles, organiser: "Arena", language: "zh" });
   assert.equal((await invite("auditor@arena.example", ["auditor"])).emailed, false, "an organiser's server never sees an auditor's link");
   assert.equal((await invite("mei@arena.example", ["organiser"])).emailed, true);
 
   const mei = await tab(t, { key: null, locale: "zh-CN" });
   await mei.goto(await linkIn(0));
-  assert.match(messages[0].text, /受邀加入 Arena/);
+  assert.match(textOf(messages[0]), /受邀加入 Arena/);
   await fillIn(mei, { 新密码: PASSWORD }, "加入团队");
   await inside(mei);
   await go(mei, "#/team");

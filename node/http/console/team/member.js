@@ -1,7 +1,7 @@
 // The dialogs that invite, change and remove a team member.
 
 import { send, url } from "../api.js";
-import { ask, notify, submit, tell } from "../ask.js";
+import { ask, notify, partly, submit, tell } from "../ask.js";
 import { callout, copyable } from "../components.js";
 import { check, field, h, input, link, quiet, select } from "../dom.js";
 import { icon } from "../icons.js";
@@ -19,6 +19,9 @@ export const nameOf = ({ name, username }) => name || username;
 
 /** @param {Api["TeamMember"]} member */
 const pathOf = ({ key_id }) => `/v1/team/${encodeURIComponent(key_id)}`;
+
+/** @param {Api["TeamMember"]} member */
+const isStaff = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role));
 
 /** @param {string[]} offered @param {string[]} chosen */
 const roleFields = (offered, chosen) =>
@@ -72,6 +75,9 @@ function showLink({ reload }, { member, link: address, expires_at, emailed, emai
   reload();
 }
 
+/** @param {Page} page @param {Api["TeamMember"]} member @param {string} [key] */
+const sendLink = async (page, member, key) => showLink(page, await send("POST", `${pathOf(member)}/link`, { language, console_url: url("/") }, key));
+
 /** @param {Page} page @param {Api["Team"]} team */
 export function invite(page, { grantable_roles, organisers }) {
   const organiser = organiserChoice(page.session, organisers);
@@ -88,23 +94,26 @@ export function invite(page, { grantable_roles, organisers }) {
 }
 
 /** @param {Page} page @param {Api["Team"]} team @param {Api["TeamMember"]} member */
-export function edit({ session, reload }, { grantable_roles }, member) {
+export function edit(page, { grantable_roles }, member) {
   const fields = [
     input(t("column.name"), "name", { maxlength: 80, value: member.name }),
     roleFields(grantable_roles.filter((role) => member.organiser || !STAFF_ROLES.includes(role)), member.roles), lastDayField(member.until),
   ];
   ask(t("team.edit", { name: nameOf(member) }), fields, async (given, key) => {
-    await send("PUT", pathOf(member), settings(given, member.until), key);
-    if (member.key_id === session.key_id) return location.reload();
+    /** @type {Api["TeamMember"]} */
+    const changed = await send("PUT", pathOf(member), settings(given, member.until), key);
+    if (member.key_id === page.session.key_id) return location.reload();
+    // A member who gets a role of the platform has to join again.
+    if (changed.status === "invited" && isStaff(member) && !isStaff(changed)) return sendLink(page, member).catch(partly);
     notify(t("saved"));
-    reload();
+    page.reload();
   }, submit(t("save")));
 }
 
 /** @param {Page} page @param {Api["TeamMember"]} member @param {string} title */
 export const renewLink = (page, member, title) =>
   ask(title, quiet(t(member.status === "active" ? "team.reset.hint" : "team.resend.hint", { name: nameOf(member) })),
-    async (_, key) => showLink(page, await send("POST", `${pathOf(member)}/link`, { language, console_url: url("/") }, key)));
+    (_, key) => sendLink(page, member, key));
 
 /** @param {Page} page @param {Api["TeamMember"]} member */
 export function remove({ reload }, member) {
