@@ -64,6 +64,7 @@ impl Admin {
         let starts = (query.basis == Some(AccountingBasis::Performance))
             .then(|| std::mem::take(&mut period));
         let (starts, mut events) = (starts.unwrap_or_default(), Vec::new());
+        entries.retain(|entry| entry.starts_at_ms != 0 || starts.until.is_none());
         for entry in entries {
             let zone = self.zone(entry.sale_id);
             if starts

@@ -77,14 +77,17 @@ function filters({ all, offered, chosen, isTest, period, from, until, href, filt
 async function results(page, view) {
   const { from, until, isTest, filter, href } = view;
   if (from && until && until < from) throw new Error(t("accounting.reversed"));
-  const query = { ...filter, from, until: until && addDays(until, 1), test_mode: isTest || null };
+  const events = filter.events && view.chosen.length ? view.chosen.map(({ event_id }) => event_id) : filter.events;
+  const query = { ...filter, events, from, until: until && addDays(until, 1), test_mode: isTest || null };
   /** @type {Api["Table"]} */
   const report = await get(withQuery(PATH, query), page.signal);
   const scope = `${eventsLabel(view)} · ${periodLabel(view)}`;
-  page.heading({ subtitle: scope, actions: report.rows.length > 0 && [exportLinks(PATH, query), button(t("accounting.print"), () => print())] });
+  page.heading({ back: filter.series ? [t("series.all"), `#/series/${filter.series}`] : undefined, subtitle: scope,
+    actions: report.rows.length > 0 && [exportLinks(PATH, query), button(t("print"), () => print())] });
   if (!report.rows.length) {
     return empty("chart", t("accounting.empty"), t("accounting.empty.hint"),
-      (from || until) && link(t("accounting.empty.all"), href({ period: "all", from: "", until: "" }), "button"));
+      (from || until) && link(t("accounting.empty.all"), href({ period: "all", from: "", until: "" }), "button"),
+      !isTest && view.all.some((event) => event.test_mode) && link(t("accounting.empty.test"), href({ mode: "test", events: "", series: "" }), "button"));
   }
   const groupings = ["event", "day", "month"].map((by) => [t(`accounting.by.${by}`), href({ by }), by === filter.by]);
   return [
