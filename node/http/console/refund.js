@@ -15,6 +15,8 @@ export async function saveReason(path, note) {
   try {
     /** @type {Api["Case"]} */
     const { reversals } = await get(path);
+    // A note that is already there belongs to a colleague's later refund.
+    if (reversals?.at(-1)?.note) return false;
     if (reversals?.length) await send("PUT", `${path}/reversals/${reversals.length - 1}/note`, { note });
     return true;
   } catch {

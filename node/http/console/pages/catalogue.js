@@ -68,6 +68,7 @@ export async function open(page) {
     filters,
     card(found.total > 0 && t("catalogue.count", { count: found.total }),
       found.total ? eventList(groups, t("page.catalogue")) : empty("search", t("catalogue.none"), null, link(t("filters.clear"), "#/events", "button")),
+      (found.next_page || params.page) && groups.length < found.events.length && quiet(t("catalogue.partial")),
       found.events_unread > 0 && quiet(t("catalogue.unread", { count: found.events_unread })),
       found.next_page && bar(link(t("next"), withQuery("#/events", { ...params, page: found.next_page }), "button"))),
   ];

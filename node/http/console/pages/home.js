@@ -59,7 +59,8 @@ function welcome() {
 /** @param {string} order @param {Api["CataloguePage"]} found */
 function salesPanel(order, { events, total }) {
   const title = t(`order.${order}`);
-  return total > 0 && panel({ title, actions: link([t("home.all"), icon("right")], `#/events?order=${order}`, "button ghost small") },
+  return total > 0 && panel({ title, hint: total > events.length && t("home.partial", { count: events.length }),
+    actions: link([t("home.all"), icon("right")], `#/events?order=${order}`, "button ghost small") },
     eventList(bySeries(events).slice(0, ROWS_MAX), title));
 }
 

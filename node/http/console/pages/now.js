@@ -1,6 +1,6 @@
 // An event as it sells now: counts, the live map by state, price, channel or time of sale, and curves.
 
-import { get, getUnless, now, send } from "../api.js";
+import { get, getUnless, now, send, withQuery } from "../api.js";
 import { action, ask, notify, submit } from "../ask.js";
 import { panel, stats } from "../components.js";
 import { rehearse } from "../create.js";
@@ -105,9 +105,9 @@ export async function open(page) {
     const { revision } = event;
     if (revision === revenueRevision) return;
     /** @type {Api["Table"]} */
-    const report = await get(`${path}/reports/channels`, signal);
-    const [{ total, currency }] = records(report, [report.totals]);
-    [revenue, revenueRevision] = [currency ? decimal(total, currency) : "–", revision];
+    const report = await get(withQuery("/v1/reports/accounting", { events: event.event_id, test_mode: event.test_mode }), signal);
+    const [row] = records(report);
+    [revenue, revenueRevision] = [row ? decimal(row.gross, row.currency) : "–", revision];
     show();
   }
 
