@@ -68,6 +68,16 @@ impl Merge {
         if !old_positions.is_sorted() {
             return None;
         }
+        // A fee that one side lacks may have been renamed. If the other side changed it too, it could be charged twice.
+        let is_in_doubt = |id: &&str| {
+            let [base, edited, saved] =
+                all.each_ref().map(|rows| rows.get(id).map(|(_, row)| *row));
+            edited.and(saved).is_none() && edited != base && saved != base
+        };
+        let adds = all[1].keys().any(|id| !all[2].contains_key(id));
+        if path == ["prices", "fee"] && adds && all[0].keys().any(is_in_doubt) {
+            return None;
+        }
         let added = identities(edited).filter(|id| !all[2].contains_key(id));
         let rows = identities(saved).chain(added).map(|id| {
             let versions = all

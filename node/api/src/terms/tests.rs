@@ -218,6 +218,32 @@ fn concurrent_edits_merge_and_conflicts_need_a_choice() {
 }
 
 #[test]
+fn renamed_fee_is_never_charged_twice() {
+    let versions = [
+        ("Booking fee", "Service"),
+        ("Booking fee", "Handling"),
+        ("amount = 2", "amount = 3"),
+    ]
+    .map(|(old, new)| PRICES.replace(old, new));
+    for (mine, theirs) in [(0, 1), (0, 2), (2, 0)] {
+        for choice in [OnConflict::Keep, OnConflict::Overwrite] {
+            let prices = Some(FileEdit {
+                base: PRICES.into(),
+                text: Some(versions[mine].clone()),
+                values: None,
+            });
+            let change = ChangeTerms {
+                prices,
+                on_conflict: Some(choice),
+                ..ChangeTerms::default()
+            };
+            let mut draft = saved(&versions[theirs], "").draft(&change).unwrap();
+            assert_eq!(rows(&mut draft.prices.values["fee"]).len(), 1);
+        }
+    }
+}
+
+#[test]
 fn times_move_to_another_performance() {
     let mut other = saved(PRICES, "");
     let mut change = edit(&other, |_, policy| {

@@ -4,7 +4,7 @@ import { badge, panel } from "../components.js";
 import { bar, fill, h } from "../dom.js";
 import { table } from "../table.js";
 import { inLanguage, language, t } from "../text.js";
-import { nameOf } from "./draft.js";
+import { isSame, nameOf } from "./draft.js";
 import { Fields, addButton, grid, group, unique } from "./fields.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
@@ -22,7 +22,7 @@ const PRESETS = [
 const CURRENCIES = Object.entries({
   GBP: /London/, CHF: /Zurich/, SEK: /Stockholm/, NOK: /Oslo/, DKK: /Copenhagen/, PLN: /Warsaw/, CZK: /Prague/, CNY: /Shanghai|Urumqi/,
   HKD: /Hong_Kong/, TWD: /Taipei/, SGD: /Singapore/, JPY: /Tokyo/, INR: /Kolkata|Calcutta/, AUD: /Australia/, NZD: /Auckland/,
-  CAD: /Toronto|Vancouver|Edmonton|Winnipeg|Halifax/, USD: /America/,
+  CAD: /Toronto|Vancouver|Edmonton|Winnipeg|Halifax/, MXN: /Mexico/, BRL: /Sao_Paulo/, KRW: /Seoul/, ZAR: /Johannesburg/, USD: /America/,
 });
 /** An ID has at most 47 bytes, including the number that may make it unique. */
 const ID_BYTES = 43;
@@ -58,12 +58,13 @@ function typeRow(draft, type, at, renamed) {
   const fields = new Fields(draft, [...TYPES, at]);
   /** @type {string[]} */
   const savedIds = draft.saved.prices.text ? draft.initial.prices.type.map((/** @type {Row} */ one) => one.id) : [];
-  const tags = typeof type.name === "object" ? Object.keys(type.name) : [];
+  // A preset's translation would not fit another name. Translations that somebody wrote are kept, and shown.
+  const tags = typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
   const tag = inLanguage(Object.fromEntries(tags.map((one) => [one, one]))) ?? tags[0];
   /** Orders refer to the ID, so it follows the name only until the type is saved. @param {string} name */
   function rename(name) {
     const isSaved = savedIds.includes(type.id);
-    type.name = isSaved && tag ? { ...type.name, [tag]: name } : name;
+    type.name = tag ? { ...type.name, [tag]: name } : name;
     if (!isSaved && name) {
       const lower = name.toLowerCase().replaceAll(":", " ");
       const short = lower.slice(0, new TextEncoder().encodeInto(lower, new Uint8Array(ID_BYTES)).read).trim();
@@ -77,6 +78,7 @@ function typeRow(draft, type, at, renamed) {
     fields.text("name", { value: nameOf(type), set: rename }),
     fields.more(["id", "name"],
       grid(
+        tags.filter((other) => other !== tag).map((other) => new Fields(draft, [...fields.path, "name"]).text(other, { label: `${t("terms.key.name")} (${other})` })),
         fields.count("most"), fields.percent("tax", { placeholder: draft.get(["prices", "tax", "rate"]) ?? "0" }),
         fields.time("from", { label: t("terms.type.from") }), fields.time("until", { label: t("terms.type.until") })),
       fields.words("codes", { label: t("terms.type.codes"), hint: t("terms.type.codes.hint") }),

@@ -9,7 +9,13 @@ import { Fields, addButton, group } from "./fields.js";
 
 const RETURNS = ["policy", "returns"];
 const TIERS = [...RETURNS, "refund_tiers"];
-const NEW_TIERS = [{ before: "7 days", percent: "100" }, { before: "48 hours", percent: "50" }, { before: "2 hours", percent: "25" }];
+
+/** Suggests a tier with a later deadline than the last one, and half its refund. @param {import("./draft.js").Row} last */
+function nextTier({ before = "", percent = "100" }) {
+  const count = parseInt(before) || 0;
+  const hours = /\d\s*w/i.test(before) ? count * 168 : /\d\s*d/i.test(before) ? count * 24 : /\d\s*h/i.test(before) ? count : 0;
+  return { before: `${[48, 24, 2].find((one) => one < hours) ?? 0} hours`, percent: String(Math.floor(parseFloat(percent) / 2) || 0) };
+}
 
 /** A table with only exceptions keeps the full refund, whereas an empty one allows none. @param {import("./draft.js").Row} [returns] */
 function modeOf(returns) {
@@ -23,7 +29,7 @@ function setMode(draft, mode) {
   const returns = (draft.values.policy.returns ??= {});
   if (modeOf(returns) === mode) return;
   returns.refund_tiers = mode === "tiers" ? structuredClone(draft.initial.policy.returns?.refund_tiers ?? []) : [];
-  if (mode === "tiers" && !returns.refund_tiers.length) returns.refund_tiers.push({ ...NEW_TIERS[0] });
+  if (mode === "tiers" && !returns.refund_tiers.length) returns.refund_tiers.push({ before: "7 days", percent: "100" });
   if (mode !== "always") return;
   delete returns.refund_tiers;
   delete returns.exchange;
@@ -49,7 +55,7 @@ export function refundsForm(draft) {
   const transfers = ["gift", "none", "face value", "free"].map((way) => [way, t(`terms.transfer.${way}`)]);
   return h("div", { class: "stack", oninput: () => setMode(draft, mode) },
     panel({ title: t("terms.tab.refunds"), icon: "undo", hint: t("terms.refunds.hint") },
-      group(RETURNS, modes, mode === "tiers" && group(TIERS, rows, bar(addButton(draft, TIERS, t("terms.tier.add"), () => ({ ...NEW_TIERS[tiers.length] }))))),
+      group(RETURNS, modes, mode === "tiers" && group(TIERS, rows, bar(addButton(draft, TIERS, t("terms.tier.add"), () => nextTier(tiers[tiers.length - 1]))))),
       mode !== "none" && fields.check("booking_fees_too", {}, mode === "always"),
       fields.types("never")),
     panel({ title: t("terms.exchanges"), icon: "repeat", hint: mode === "always" && t("terms.exchanges.always") },
