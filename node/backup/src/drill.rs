@@ -98,7 +98,7 @@ async fn start_on(folder: &Path, restored: &Restored) -> anyhow::Result<()> {
         sync_max_ms: 600_000,
         ..Default::default()
     };
-    let (components, registry) = (cluster::production::production(folder)?, Registry::new());
+    let (components, registry) = (crate::open_directory(folder).await?, Registry::new());
     let sales = idle_sales().await?;
     let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
     let cluster =

@@ -22,6 +22,7 @@ mod compaction;
 mod config;
 mod converge;
 mod cut;
+mod directory;
 pub mod drill;
 mod earlier;
 mod entries;
@@ -48,6 +49,7 @@ use cluster::components::WallClock as _;
 use cluster::production::SystemWall;
 
 pub use self::config::BackupConfig;
+pub use self::directory::open_directory;
 pub use self::entries::{Entries, Item};
 pub use self::history::{History, Span, Start};
 pub use self::playback::{Leaderless, idle_sales};

@@ -1,7 +1,5 @@
 //! One node, from its configuration to its last word.
 
-use std::io;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,7 +34,7 @@ use tls::Tls;
 use tls::folder::Place;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use crate::config::{Config, Founder, TlsConfig};
 use crate::joining;
@@ -135,7 +133,7 @@ struct Running {
 impl Running {
     async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
         let folder = config.node.data_dir.display();
-        let components = open_folder(&config.node.data_dir)
+        let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
             .with_context(|| format!("node.data_dir {folder}"))?;
         let store = Store::configured(&config.backup)?;
@@ -655,29 +653,6 @@ fn secret(config: &Config, seed: u64) -> String {
     }
 }
 
-/// How long a process that had the folder may take to be gone.
-const FOLDER_FREE_MAX: Duration = Duration::from_secs(5);
-
-/// A restart may begin while the process before it is still ending.
-async fn open_folder(data_dir: &Path) -> anyhow::Result<Components> {
-    onsale_backup::must_be_whole(data_dir)?;
-    let until = Instant::now() + FOLDER_FREE_MAX;
-    loop {
-        match cluster::production::production(data_dir) {
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                if Instant::now() > until {
-                    bail!(
-                        "the directory is in use by another process. Stop that process or \
-                         choose another directory"
-                    );
-                }
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-            opened => return Ok(opened?),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -692,19 +667,5 @@ mod tests {
         assert_ne!(secret(&config, 7), secret(&config, 8));
         config.cluster.secret = "given".into();
         assert_eq!(secret(&config, 7), "given");
-    }
-
-    #[tokio::test]
-    async fn a_restart_waits_for_the_process_before_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let before = open_folder(folder.path()).await.unwrap();
-        let restart = tokio::spawn({
-            let path = folder.path().to_owned();
-            async move { open_folder(&path).await.is_ok() }
-        });
-        tokio::task::yield_now().await;
-        assert!(!restart.is_finished());
-        drop(before);
-        assert!(restart.await.unwrap());
     }
 }
