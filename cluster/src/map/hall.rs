@@ -14,10 +14,12 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 use super::MapRejection;
 
 /// All halls of the cluster with their checksums, by ID.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq)]
 pub struct Halls(Arc<BTreeMap<Arc<str>, Stored>>);
 
 type Stored = (Arc<PutHall>, u64);
+
+impl Eq for Halls {}
 
 impl fmt::Debug for Halls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
