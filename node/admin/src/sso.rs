@@ -218,7 +218,7 @@ impl Admin {
         });
         let key = key.ok_or_else(|| {
             refused(format!(
-                "{name} is not in the team. Ask for an invitation to this address"
+                "the address {name} is not in the team. Ask for an invitation"
             ))
         })?;
         match self.member_view(key, None).status {

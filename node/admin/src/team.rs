@@ -115,7 +115,7 @@ impl Admin {
             let map = self.parts.cluster.map();
             let key_id = usernames::new_id(&map, &name, &organiser).map_err(|problem| {
                 problem.because(format!(
-                    "{name} is already in the team. Edit that member instead"
+                    "the address {name} is already in the team. Edit that member instead"
                 ))
             })?;
             if map

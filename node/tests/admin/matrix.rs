@@ -87,7 +87,7 @@ fn check(house: &House, row: &dyn Row, credentials: &[Credential]) -> Vec<String
 
 #[test]
 fn nobody_does_what_their_role_has_not() {
-    let mut house = House::start_with(|config| config.post.inside = vec!["127.0.0.1".into()]);
+    let mut house = House::start();
     let standby = house
         .local
         .join_with(|config| config.node.site = "east".into());

@@ -166,7 +166,7 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
 
 #[test]
 fn organiser_cannot_gain_more_access_through_the_team() {
-    let mut house = House::start();
+    let mut house = House::start_with(|config| config.post.inside.clear());
     let operator = house.local.operator_key().to_owned();
     let owner = session(&accept(
         &house,

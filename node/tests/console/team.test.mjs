@@ -80,6 +80,37 @@ test("without a mail server, an organiser passes on a link, and later changes an
   await kim.getByText("Your session has ended").waitFor();
 });
 
+test("an operator starts a new organiser's team, resets a password, and promotes a member", async (t) => {
+  const [page, member] = [await tab(t), await tab(t, { key: null })];
+  const [dialog, link] = [page.getByRole("dialog"), page.locator(".team-link code")];
+  async function useLink(label) {
+    await member.goto(await link.innerText());
+    await press(dialog, "Close");
+    await fillIn(member, { "New password": PASSWORD }, label);
+    await inside(member);
+    await go(page, "#/team");
+  }
+  await go(page, "#/team");
+  await press(page, "Invite a colleague");
+  await dialog.getByLabel("Works for").selectOption({ label: "A new organiser…" });
+  await dialog.getByRole("checkbox", { name: /^Organiser/ }).check();
+  await inspect(page, "team-operator-invite");
+  await fillIn(dialog, { Email: "jo@circus.example", "Organiser's name": "Circus" }, "Invite");
+  await useLink("Join the team");
+  await inspect(page, "team-operator");
+  await press(page, "Reset password");
+  await press(dialog, "Reset password");
+  await useLink("Save and sign in");
+
+  await press(page, "Edit jo@circus.example");
+  await dialog.getByLabel(/^Auditor/).check();
+  await press(dialog, "Save");
+  await member.getByText("Your session has ended").waitFor();
+  await useLink("Join the team");
+  const { organiser, roles } = await session(member);
+  assert.deepEqual([organiser, roles], ["Circus", ["organiser", "auditor"]]);
+});
+
 test("invitations and password resets arrive by email", async (t) => {
   const { port, messages } = await smtpServer(t);
   await rig.node.call("PUT", "/v1/mail-server?organiser=Arena", { host: "127.0.0.1", port, security: "none", sender: "office@arena.example" });
@@ -102,6 +133,7 @@ test("invitations and password resets arrive by email", async (t) => {
     await press(other, "Forgot password?");
     await fillIn(other, { Email: email }, "Send reset link");
     await other.getByText("Check your email").waitFor();
+    if (email.startsWith("Mei")) await inspect(other, "team-reset-sent");
     await press(other, "Back to sign-in");
   }
   assert.ok((await linkIn(1)).startsWith(`${rig.node.url}/#reset=`));

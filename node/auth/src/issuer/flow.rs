@@ -90,7 +90,9 @@ impl Client {
         let url = format!("{issuer}{DISCOVERY_PATH}");
         let text = self.call(&url, |agent| agent.get(&url).call())?;
         let found: Discovery = serde_json::from_str(&text).map_err(|_| {
-            anyhow!("{url} is not an OpenID Connect discovery document. Check the issuer URL")
+            anyhow!(
+                "the URL {url} is not an OpenID Connect discovery document. Check the issuer URL"
+            )
         })?;
         ensure!(
             found.issuer.trim_end_matches('/') == issuer,
@@ -147,11 +149,13 @@ impl Client {
                     .call()
             })?;
             let mut more: BTreeMap<String, Value> = serde_json::from_str(&text).map_err(|_| {
-                anyhow!("{url} did not return plain JSON. Turn off signed UserInfo responses")
+                anyhow!(
+                    "the URL {url} did not return plain JSON. Turn off signed UserInfo responses"
+                )
             })?;
             ensure!(
                 more.get("sub").and_then(Value::as_str) == Some(claims.sub.as_str()),
-                "{url} describes another person than the ID token"
+                "the URL {url} describes another person than the ID token"
             );
             more.append(&mut claims.more);
             claims.more = more;
@@ -271,7 +275,7 @@ impl Client {
                 bail!("the provider's code has expired or was already used. Try again")
             }
             _ => bail!(
-                "{url:.200} answered with status {}. Check the issuer URL and the provider",
+                "the URL {url:.200} answered with status {}. Check the issuer URL and the provider",
                 response.status().as_u16()
             ),
         }

@@ -82,9 +82,8 @@ const sendLink = async (page, member, key) => showLink(page, await send("POST", 
 export function invite(page, { grantable_roles, organisers }) {
   const organiser = organiserChoice(page.session, organisers);
   const fields = [
-    h("div", { class: "pair" },
-      input(t("team.email"), "email", { required: true, inputmode: "email", autocapitalize: "none", autofocus: true }),
-      input(t("column.name"), "name", { maxlength: 80 })),
+    input(t("team.email"), "email", { required: true, inputmode: "email", autocapitalize: "none", autofocus: true }),
+    input(t("column.name"), "name", { maxlength: 80 }),
     organiser.fields, roleFields(grantable_roles, []), lastDayField(),
   ];
   ask(t("team.invite"), fields, async (given, key) => {
