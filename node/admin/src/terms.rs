@@ -76,6 +76,7 @@ impl Admin {
             self.must_have_reached(schedule::LEVEL)?;
             self.must_be_finished(event_id).await?;
         }
+        let known = self.file_warnings(event_id).await.unwrap_or_default();
         // Each step warns about all files, so the last one's warnings count.
         let mut warnings = None;
         if draft.sets_prices {
@@ -106,7 +107,7 @@ impl Admin {
         }
         Ok(TermsSaved {
             changed: warnings.is_some(),
-            warnings: warnings.unwrap_or_default(),
+            warnings: new_warnings(warnings.unwrap_or_default(), &known),
         })
     }
 
@@ -139,4 +140,20 @@ impl Admin {
             shop_channel: shop::ID,
         })
     }
+}
+
+/// Leaves out the warnings that applied before the change, on whatever line.
+fn new_warnings(mut warnings: Vec<String>, known: &[String]) -> Vec<String> {
+    fn text(warning: &str) -> &str {
+        let placed = warning
+            .split_once(": ")
+            .filter(|(place, _)| place.contains(", line "));
+        placed.map_or(warning, |(_, text)| text)
+    }
+    for old in known {
+        if let Some(at) = warnings.iter().position(|new| text(new) == text(old)) {
+            warnings.remove(at);
+        }
+    }
+    warnings
 }

@@ -145,6 +145,6 @@ pub struct TermsCheck {
 pub struct TermsSaved {
     /// False if the event had these terms already.
     pub changed: bool,
-    /// Likely mistakes in the terms.
+    /// Likely mistakes that the change introduced.
     pub warnings: Vec<String>,
 }

@@ -92,3 +92,25 @@ fn sale_opens_on_time_and_refunds_what_the_example_said() {
         .unwrap();
     assert_eq!(example["refunds"][0]["amount"], quote.refund);
 }
+
+#[test]
+fn warning_is_given_only_by_the_change_that_causes_it() {
+    let path = format!("/v1/events/{}/terms", event("Warned"));
+    let list = format!(
+        "{PRICES}rule = {{ id = 'old', kind = 'percent', off = 5, until = 2020-01-01T00:00:00Z }}"
+    );
+    let taxed = format!("tax = 7\n{list}");
+    for (base, text, warnings) in [("", &list, 1), (list.as_str(), &taxed, 0)] {
+        let saved = patch(
+            &path,
+            &json!({ "prices": { "base": base, "text": text } }).to_string(),
+        )
+        .send(0)
+        .json();
+        assert_eq!(
+            saved["warnings"].as_array().map(Vec::len),
+            Some(warnings),
+            "{saved}"
+        );
+    }
+}

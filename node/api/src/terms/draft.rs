@@ -308,7 +308,9 @@ impl Editor<'_> {
             return Ok(text);
         }
         let merged = self.merge.of(&[part], values.each_ref());
-        if typed == edit.base {
+        let is_repeated =
+            merged == values[2] && keep_comments(saved.to_owned(), &text, &base) == saved;
+        if typed == edit.base || is_repeated {
             return Ok(rewrite(saved, &merged, &mut self.notation));
         }
         Ok(keep_comments(
