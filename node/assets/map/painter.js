@@ -227,8 +227,9 @@ export class Painter {
     if (state === HELD) disc(this.theme.panel, size / 4);
     pen.fillStyle = colours[of(seat)];
     if (state === SOLD) pen.fillRect(x - size * 0.42, y - size * 0.42, size * 0.84, size * 0.84);
-    if (state === BLOCKED) pen.fillRect(x - size * 0.42, y - size * 0.15, size * 0.84, size * 0.3);
     const details = hall.seats[seat];
+    if (state === BLOCKED && details?.accessible) return this.#sign(WHEELCHAIR, x, y, size * 1.2, colours[of(seat)]);
+    if (state === BLOCKED) pen.fillRect(x - size * 0.42, y - size * 0.15, size * 0.84, size * 0.3);
     if (!details || state === HELD || state === BLOCKED) return;
     const ink = inkOn(String(pen.fillStyle));
     if (details.accessible) this.#sign(WHEELCHAIR, x, y, size, ink);

@@ -2,7 +2,6 @@
 
 import { get } from "./api.js";
 import { BLOCKED } from "./hall.js";
-import { write } from "./labels.js";
 
 /** Below this spacing in CSS pixels, there is no room between the rows. */
 const WRITTEN_FROM = 11;
@@ -54,6 +53,8 @@ export class BlockReasons {
     const { pen, hall, canvas, theme, spacing } = this.painter;
     if (spacing < WRITTEN_FROM) return;
     const [step, size] = [spacing, Math.min(13, spacing * 0.3 + 5)].map((pixels) => pixels * devicePixelRatio);
+    Object.assign(pen, { font: `500 ${size}px system-ui, sans-serif`, textAlign: "center", textBaseline: "middle" });
+    Object.assign(pen, { fillStyle: theme.text, strokeStyle: theme.panel, lineWidth: 3, lineJoin: "round" });
     let left = WRITTEN_MAX;
     for (const { purpose, spans } of this.all) {
       for (const { section, seat, count = 1 } of spans) {
@@ -63,7 +64,10 @@ export class BlockReasons {
         const [letters, fitting] = [[...purpose], Math.floor(width / (size * 0.5))];
         if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || fitting < 4) continue;
         if (!left--) return;
-        write(pen, letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose, x, y + step * 0.15 + size * 0.6, size, theme.text, width);
+        const [text, middle] = [letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose, y + step * 0.35 + size / 2];
+        // Without the outline, each partial repaint would make the text bolder.
+        pen.strokeText(text, x, middle, width);
+        pen.fillText(text, x, middle, width);
       }
     }
   }

@@ -6,7 +6,7 @@ import { iconButton, panel } from "./components.js";
 import { bar, button, check, fill, h, input, quiet, refill } from "./dom.js";
 import { BLOCKED, FREE } from "./hall.js";
 import { icon } from "./icons.js";
-import { seatName, t, time } from "./text.js";
+import { t, time } from "./text.js";
 
 /** @typedef {import("./seat-map.js").SeatMap} SeatMap */
 
@@ -15,8 +15,8 @@ const NAMES_SHOWN = 3;
 /** Asks, then sends the same request to this performance and, if wanted, to the rest of its series.
  * @param {Page} page @param {SeatMap} map @param {string} title @param {Child} fields @param {"block" | "unblock"} verb
  * @param {(given: Record<string, string>) => object} body @param {() => void} [done] */
-function askFor({ event, path, zone }, map, title, fields, verb, body, done) {
-  ask(title, [fields, Boolean(event.series_id) && check(t("house.series"), "series", verb === "block")], async (given, key) => {
+function askFor({ event, path, zone }, map, title, fields, verb, body, done, isForAll = verb === "block") {
+  ask(title, [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)], async (given, key) => {
     /** @type {Api["EventEntry"][]} */
     const series = given.series ? (await get(`${path}/series`)).events : [];
     await send("POST", `${path}/${verb}`, body(given), key);
@@ -43,7 +43,7 @@ const reasonField = ({ reasons }) => [
 /** Selects seats on the map, and offers to block or release them. @param {Page} page @param {SeatMap} map */
 export function blocking(page, map) {
   const { hall, painter, painter: { chosen } } = map;
-  const element = bar();
+  const element = h("div", { class: "bar house-actions" });
   let [last, isRange] = [-1, false];
   for (const name of /** @type {const} */ (["pointerdown", "keydown"])) painter.canvas.addEventListener(name, (event) => (isRange = event.shiftKey), true);
 
@@ -57,7 +57,7 @@ export function blocking(page, map) {
     // Seats that are blocked already get the new reason.
     const seats = free.length ? free : blocked;
     const title = free.length ? t("block", { count: free.length }) : t("house.rename");
-    const block = () => askFor(page, map, title, reasonField(map), "block", ({ purpose }) => ({ seats, purpose: purpose.trim() }), clear);
+    const block = () => askFor(page, map, title, reasonField(map), "block", ({ purpose }) => ({ seats, purpose: purpose.trim() }), clear, free.length > 0);
     fill(element,
       seats.length > 0 && button(title, block, free.length ? "primary" : ""),
       blocked.length > 0 && action(t("unblock", { count: blocked.length }), (key) => send("POST", `${page.path}/unblock`, { seats: blocked }, key).then(clear)),
@@ -91,7 +91,7 @@ function list({ reasons, painter }, actions, around) {
   /** @param {Api["Kept"]} kept */
   function row(kept) {
     const { purpose: reason, seats: count, places = [] } = kept;
-    const names = places.slice(0, NAMES_SHOWN).map(({ name }) => h("small", {}, seatName(name)));
+    const names = places.slice(0, NAMES_SHOWN).map((place) => h("small", {}, t("house.run", place)));
     return h("li", {},
       h("div", {}, h("strong", {}, reason), " · ", t("house.count", { count }), names, places.length > NAMES_SHOWN && h("small", {}, "…")),
       iconButton("pin", t("house.show", { reason }), () => locate(kept)), actions(kept));

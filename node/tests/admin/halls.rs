@@ -74,7 +74,7 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
     let mut house = House::start();
     let [clerk, agency] = [true, false].map(|all| {
         house
-            .key(json!({ "role": "box-office", "partner_id": 1, "all_orders": all }))
+            .key(json!({ "role": "box-office", "organiser": OURS, "partner_id": 1, "all_orders": all }))
             .1
     });
     let event = house.event(OURS);

@@ -90,6 +90,8 @@ test("a clerk sells house seats, and those that leave the cart stay blocked", as
   await page.getByText("Premium · €45.00").waitFor();
   await enterStalls(page);
   await page.getByText("Blocked: Access line").waitFor();
+  await press(page, "Show on the map: Access line");
+  await inspect(page, "house-seats-zoomed");
   await page.locator("canvas").press("Enter");
   await page.getByText("House seat: Access line").waitFor();
   await press(page, "Add a seat to the cart: Access line");
