@@ -61,6 +61,9 @@ test("a series is priced in the forms, sells as the example says, and reports it
   await press(page, "Generate codes");
   await press(page.getByRole("dialog"), "Generate codes");
   await page.getByText("Showing 25 of 51 codes.").waitFor();
+  await press(page, "Withdraw codes");
+  await press(page.getByRole("dialog"), "Withdraw codes");
+  await page.getByText("Codes withdrawn: 50").waitFor();
 });
 
 test("forms and files show each other's unsaved changes, and keep the rest", async (t) => {
@@ -145,6 +148,49 @@ test("door times, the sales window and the waiting room reach each date", async 
   await page.getByText("The waiting room is enabled").waitFor();
   const queue = await api("GET", ids[1], "/queue");
   assert.deepEqual([queue.per_minute, Date.parse(queue.opens_at)], [50, Date.parse((await api("GET", ids[1], "")).sale_opens_at)]);
+
+  await api("PUT", ids[0], "/queue", { paused: true, closed: false, per_minute: 70, hold_ms: 250 });
+  await page.getByLabel("Maximum visitors per minute").fill("60");
+  await press(page, "This date only");
+  await press(page, "Replace them with mine");
+  await page.getByText("Saved for 1 date").waitFor();
+  const { paused, per_minute } = await api("GET", ids[0], "/queue");
+  assert.deepEqual([paused, per_minute], [true, 60]);
+});
+
+test("ticket types, offers and refund terms are added, changed and removed", async (t) => {
+  const [id] = await run(1, { prices: PRICES, policy: POLICY });
+  const page = await editor(t, id);
+  const row = (name) => page.getByRole("group", { name, exact: true });
+  await press(page, "Other type");
+  await control(page, "Boxes, New type").fill("20,50");
+  await control(row("Ticket type 4"), "Name").fill("Über 65");
+  await press(page, "Remove: Ticket type 3");
+  await press(page, "Show the field");
+  await row("Entry rule 2").getByText("a ticket type that was removed").waitFor();
+  await inspect(page, "terms-options");
+  await press(page, "Remove: Entry rule 2");
+  await row("Entry rule 2").waitFor({ state: "detached" });
+  await page.getByText("More options").click();
+  await page.getByRole("checkbox", { name: "Über 65" }).click();
+  await formTab(page, "Promo codes").click();
+  await control(page, "Promo code").fill("");
+  await press(page, "Add a discount");
+  await control(row("Discount 5"), "Type of discount").selectOption("cheapest");
+  await shows(page, "Group discount-€");
+  await formTab(page, "Tax and fees").click();
+  await control(page, "Type of fee").selectOption("share.order");
+  await formTab(page, "Refunds").click();
+  await page.getByText("All sales are final").click();
+  await shows(page, "cannot return");
+  await page.getByText("Any time").click();
+  await shows(page, "Until the event ends");
+  await press(page, "Save");
+  await saved(page);
+  const { prices: { values: prices }, policy: { values: policy } } = await terms(id);
+  assert.deepEqual(prices.prices.Boxes, { adult: "55", child: "55", "über 65": "20,50" });
+  assert.deepEqual([prices.fee[0].amount, prices.rule[4].uses_per_code, prices.rule[4].best_of], ["2%", "unlimited", "discount"]);
+  assert.deepEqual(policy.entry, [{ types: ["adult", "child", "über 65"], in_and_out: true }]);
 });
 
 test("every form opens in Chinese without changing anything", async (t) => {

@@ -39,6 +39,8 @@ function ruleRow(draft, rule, name) {
   function setKind(kind) {
     for (const key of [...KIND_KEYS, "give_rest"]) delete rule[key];
     const first = { percent: { off: "10" }, amount: { off: "5" }, first: { until_sold: "100" }, cheapest: { group: "3" }, bundle: { of: { [draft.types[0].id]: "2" } } }[kind];
+    // A new discount starts as one for groups, which these kinds are not.
+    if (!isSaved && ["first", "cheapest", "bundle"].includes(kind)) delete rule.min_count;
     Object.assign(rule, { kind }, first);
     draft.redraw();
   }

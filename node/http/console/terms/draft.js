@@ -16,7 +16,7 @@ export const isSame = (one, other) =>
     : one === other;
 
 /** Returns a ticket type's name. @param {Row} type @returns {string} */
-export const nameOf = ({ id, name }) => (typeof name === "object" ? inLanguage(name) ?? Object.values(name)[0] : name) ?? id;
+export const nameOf = ({ id, name }) => (typeof name === "object" ? inLanguage(name) ?? name.en ?? Object.values(name)[0] : name) ?? id;
 
 /** @param {Row} row A rule or ticket type. */
 export const needsCode = (row) => Boolean(row.codes || row.uses_per_code);

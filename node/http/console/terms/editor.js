@@ -141,7 +141,9 @@ class Editor {
   async showError() {
     const [error] = this.errors;
     if (this.tabOf(error) !== this.tab) await this.open(this.tabOf(error));
-    focus(elementOf(this.body, error.path)?.querySelector(CONTROLS));
+    const control = elementOf(this.body, error.path)?.querySelector(CONTROLS);
+    if (control instanceof HTMLTextAreaElement && error.line) control.selectionStart = control.selectionEnd = control.value.split("\n", error.line).join("\n").length;
+    focus(control);
     this.body.querySelector(".terms-error")?.scrollIntoView({ block: "center" });
   }
 
@@ -150,7 +152,7 @@ class Editor {
       h("div", {}, check(t(`terms.dates.${name}`), name, name === "replace" && !this.draft.isDirty), h("small", {}, t(`terms.dates.${name}.hint`))));
   }
 
-  /** @param {Api["EventEntry"][]} dates @param {Record<string, string>} options */
+  /** @param {Api["EventEntry"][]} dates @param {Record<string, string>} options @returns {Promise<unknown>} */
   async save(dates, options) {
     const { draft, body } = this;
     if (body.inert || this.hasHalfDate()) return;

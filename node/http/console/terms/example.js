@@ -47,8 +47,8 @@ function bill(draft, examples, explains = false) {
 
 /** @param {Draft} draft @param {Examples} examples */
 function refunds(draft, examples) {
-  if (!examples.quote) return bill(draft, examples);
-  const paid = h("div", { class: "inset" }, line(t("terms.example.pays"), h("strong", {}, amount(examples.quote.total, examples))));
+  const paid = bill(draft, examples);
+  if (!examples.quote) return paid;
   const final = draft.types.find((type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id));
   if (!examples.refunds.length) return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
   return [paid, timeline([
@@ -61,14 +61,21 @@ function refunds(draft, examples) {
 }
 
 /** @param {Draft} draft @param {Examples} examples */
-const scans = (draft, examples) => [
-  quiet(t("terms.example.scans", { type: nameOf(draft.types.find((type) => draft.count(type)) ?? draft.types[0]) })),
-  timeline(examples.scans.map(({ visit, at, door, result }) => [
-    time(at, draft.page.zone, "day"),
-    line(t(`terms.visit.${visit}`), badge([t(`terms.scan.${result}`), door && ` · ${door}`], result === "admitted" ? "good" : "bad")),
-  ])),
-  examples.scans[0].result === "no_rule" && callout("warn", t("terms.scan.no_rule.hint")),
-];
+function scans(draft, { scans: all }) {
+  const { zone } = draft.page;
+  /** @param {Examples["scans"][number]} scan */
+  const verdict = ({ visit, at, door, result }) => line(
+    t(`terms.visit.${visit}`, { time: time(at, zone, "day") }),
+    badge([t(`terms.scan.${result}`), door && ` · ${door}`], result === "admitted" ? "good" : "bad"));
+  /** @param {string} title @param {Examples["scans"]} some */
+  const box = (title, some) => some.length > 0 && h("div", { class: "inset terms-bill" }, h("h3", {}, title), some.map(verdict));
+  const type = nameOf(draft.types.find((one) => draft.count(one)) ?? draft.types[0]);
+  return [
+    box(t("terms.example.scans", { type }), all.filter(({ visit }) => visit === "arrives")),
+    box(t("terms.example.entered"), all.filter(({ visit }) => visit !== "arrives")),
+    all[0].result === "no_rule" && callout("warn", t("terms.scan.no_rule.hint")),
+  ];
+}
 
 /** @param {Draft} draft @param {Examples} examples */
 function salesWindow({ page: { event, zone } }, { sale_opens_at: opens, sale_closes_at: closes }) {
@@ -84,6 +91,9 @@ function salesWindow({ page: { event, zone } }, { sale_opens_at: opens, sale_clo
     isWaiting && event.phase === "open" && callout("warn", t("terms.example.stops")),
   ];
 }
+
+/** @type {Record<string, (draft: Draft, examples: Examples) => Child>} The tabs whose example is not the bill. */
+const VIEWS = { refunds, entry: scans, window: salesWindow };
 
 /** @param {Draft} draft */
 function orderFields(draft) {
@@ -117,7 +127,7 @@ export function exampleCard(draft, showError) {
     fill(about, fields.hidden ? t("terms.example.buyers") : [category, t(counter ? "terms.counter" : "terms.shop"), code].filter(Boolean).join(" · "));
     if (draft.failure) fill(result, callout("bad", h("p", {}, t("terms.example.failed")), button(t("problem.again"), () => draft.refresh(), "small")));
     else if (!examples) fill(result, callout("warn", h("p", {}, t("terms.example.invalid")), button(t("terms.example.fix"), showError, "small")));
-    else fill(result, { refunds, entry: scans, window: salesWindow }[tab]?.(draft, examples) ?? bill(draft, examples, ["codes", "files"].includes(tab)));
+    else fill(result, VIEWS[tab]?.(draft, examples) ?? bill(draft, examples, ["codes", "files"].includes(tab)));
   }
   return { element, show };
 }

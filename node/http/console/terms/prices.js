@@ -3,7 +3,7 @@
 import { badge, panel } from "../components.js";
 import { bar, fill, h } from "../dom.js";
 import { table } from "../table.js";
-import { inLanguage, language, t } from "../text.js";
+import { language, t } from "../text.js";
 import { isSame, nameOf } from "./draft.js";
 import { Fields, addButton, grid, group, unique } from "./fields.js";
 
@@ -60,7 +60,7 @@ function typeRow(draft, type, at, renamed) {
   const savedIds = draft.saved.prices.text ? draft.initial.prices.type.map((/** @type {Row} */ one) => one.id) : [];
   // A preset's translation would not fit another name. Translations that somebody wrote are kept, and shown.
   const tags = typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
-  const tag = inLanguage(Object.fromEntries(tags.map((one) => [one, one]))) ?? tags[0];
+  const tag = nameOf({ name: Object.fromEntries(tags.map((one) => [one, one])) });
   /** Orders refer to the ID, so it follows the name only until the type is saved. @param {string} name */
   function rename(name) {
     const isSaved = savedIds.includes(type.id);
