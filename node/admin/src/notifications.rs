@@ -7,7 +7,7 @@ mod letterhead;
 mod messages;
 mod notices;
 mod preview;
-pub(crate) mod reversals;
+mod reversals;
 mod staff_email;
 pub use self::staff_email::StaffEmail;
 mod test_message;

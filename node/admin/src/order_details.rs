@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{Case, Creditor};
+use domain::after_sale::{Case, Creditor, ReversalReason};
 use domain::ids::{OrderId, SeatRef};
 use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
@@ -18,8 +18,6 @@ use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 use tickets::kit::Listed;
 use tickets::{EventKey, TicketId};
-
-use crate::notifications::reversals::reason_name;
 
 pub struct WholeOrder {
     pub order: Order,
@@ -175,5 +173,16 @@ impl WholeOrder {
             "tickets": tickets.collect::<Value>(),
             "receipts": receipts.collect::<Value>(),
         })
+    }
+}
+
+pub(crate) fn reason_name(reason: ReversalReason) -> &'static str {
+    match reason {
+        ReversalReason::Requested => "requested",
+        ReversalReason::Imposed => "imposed",
+        ReversalReason::Goodwill => "goodwill",
+        ReversalReason::Voided => "voided",
+        ReversalReason::Dispute => "chargeback",
+        ReversalReason::Unsold => "unsold",
     }
 }

@@ -1,7 +1,6 @@
 // The components that pages share. Their styles are in console.css.
 
-import { notify } from "./ask.js";
-import { bar, button, h, quiet } from "./dom.js";
+import { bar, button, fill, h, quiet } from "./dom.js";
 import { icon } from "./icons.js";
 import { t, time, word } from "./text.js";
 
@@ -106,9 +105,10 @@ export function copyable(text) {
     getSelection()?.selectAllChildren(shown);
     // Browsers have no Clipboard API on plain HTTP.
     const isCopied = await navigator.clipboard?.writeText(text).then(() => true, () => false) || document.execCommand("copy");
-    if (isCopied) notify(t("clipboard.done"));
+    if (isCopied) fill(control, icon("check"), t("clipboard.done"));
   }
-  return bar(shown, button([icon("copy"), t("clipboard")], copy));
+  const control = button([icon("copy"), t("clipboard")], copy);
+  return bar(shown, control);
 }
 
 /** Downloads a file that was made in the browser. @param {string} name @param {Blob} content */

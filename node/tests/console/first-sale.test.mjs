@@ -35,7 +35,7 @@ test("two clicks lead from the first start to a ticket that opens the gate", asy
   await press(second, "Use an API key");
   await second.getByLabel("API key").fill(rig.node.key);
   await press(second, "Sign in");
-  await second.getByRole("link", { name: "First night" }).waitFor();
+  await second.locator(".event-list").getByRole("link", { name: "First night" }).waitFor();
   assert.equal(await second.evaluate(() => document.cookie + JSON.stringify(localStorage)), "{}");
   await press(second, "Sign out");
   await second.getByLabel("Email or username").waitFor();

@@ -41,18 +41,7 @@ pub fn describe(data: &mut Value, reversal: &Reversal) {
         "seller": reversal.by_partner,
         "voucher": reversal.to_voucher,
     });
-    data["reason"] = json!(reason_name(reversal.reason));
-}
-
-pub fn reason_name(reason: ReversalReason) -> &'static str {
-    match reason {
-        ReversalReason::Requested => "requested",
-        ReversalReason::Imposed => "imposed",
-        ReversalReason::Goodwill => "goodwill",
-        ReversalReason::Voided => "voided",
-        ReversalReason::Dispute => "chargeback",
-        ReversalReason::Unsold => "unsold",
-    }
+    data["reason"] = json!(crate::order_details::reason_name(reversal.reason));
 }
 
 pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> About {
