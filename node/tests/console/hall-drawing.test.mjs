@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { SIDES, add, beside, duplicate, faced, linedUp, mirror, moved, replace } from "../../http/console/hall/arrange.js";
+import { SIDES, add, beside, duplicate, faced, linedUp, makeStage, mirror, moved, replace } from "../../http/console/hall/arrange.js";
 import { newArea, newRows, newTable } from "../../http/console/hall/drawing.js";
 import { fromPlan } from "../../http/console/hall/from-plan.js";
 import { distance } from "../../http/console/hall/geometry.js";
 import { handlesOf } from "../../http/console/hall/handles.js";
 import { layoutOf } from "../../http/console/hall/layout.js";
-import { extendRow, mark, paint, removeBand, shift, toggleAisle, toggleWheelchair } from "../../http/console/hall/marks.js";
+import { extendRow, mark, paint, removeBand, shift, splitRows, toggleAisle, toggleWheelchair } from "../../http/console/hall/marks.js";
 import { NUMBERINGS, rowLabel, rowPosition } from "../../http/console/hall/numbering.js";
 import { review, totals } from "../../http/console/hall/review.js";
 import { State } from "../../http/console/hall/state.js";
@@ -184,6 +184,17 @@ test("imported rows can be extended, divided, moved and renumbered", () => {
   assert.equal(spelled(toggleAisle(toggleAisle(drawing, all[2]), all[0])), "A: 5 | 3 1 2 4 6");
   assert.equal(spelled(shift(drawing, all.slice(4), { x: 40, y: 0 })), "A: 5 3 1 | 2 | 4 6");
   assert.equal(spelled(mark(replace(drawing, [{ ...drawing.items[0], numbering: "all", lettering: "roman" }]), [all[5]], { number: "5a" })), "I: 1 2 3 | 4 5 5a");
+});
+
+test("an imported zone with repeated rows is split into sections", () => {
+  const drawing = reimported(hall(rows({ seats: 2 }), rows({ seats: 2, y: 100, aisles: [1] })));
+  const split = splitRows(drawing, [seats(drawing)[3]]);
+  assert.deepEqual([findings(drawing), findings(split), spelled(split), split.items[2].section], [["duplicate 2"], [], "A: 1 2, A: 1 | 2", "Stalls 2"]);
+});
+
+test("a shape takes the place of the stage", () => {
+  const { areas } = toPlan(makeStage(hall(newArea("shape", {})), 1, "Pitch")).zones[0];
+  assert.deepEqual(areas.filter(({ stage }) => stage).map(({ text }) => text.text), ["Pitch"]);
 });
 
 test("one gesture is one step to undo, and the selection follows", () => {

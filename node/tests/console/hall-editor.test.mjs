@@ -71,6 +71,9 @@ test("a hall is drawn with the mouse, saved, and edited again", async (t) => {
   await follow(page, /^Empty hall/);
   await field(page, "Hall name").fill("<b>Corn Exchange</b>");
   await press(page, "Rows");
+  const [x, y] = await find(page, "Row E, Seat 12");
+  await drag(page, [x + 15, y + 15], [x - 42, y - 18]);
+  await shows(page, "40 seats");
   await field(page, "Number of rows").fill("5000");
   await page.getByText("Enter a number from 1 to 200.").waitFor();
   for (const [label, value] of [["Section", "Stalls"], ["Number of rows", "3"], ["Seats per row", "8"], ["Curve (°)", "30"], ["First row", "c"]]) await field(page, label).fill(value);
@@ -187,6 +190,16 @@ test("a pretix plan keeps its seats through the editor, and is exported again", 
   const exported = readFileSync(await download.path(), "utf8");
   assert.doesNotMatch(exported, /"(aisle_after|stage)":/);
   assert.deepEqual(await direct(exported), wanted);
+
+  await press(page, "Seats");
+  await keys(page, "ArrowDown Enter");
+  await press(page, "Make these rows a new section");
+  await field(page, "Section").fill("Pit");
+  await press(page, "Shape");
+  await press(page, "Use as the stage");
+  await field(page, "Name").fill("Organ");
+  const { sections, stage } = await save(page);
+  assert.deepEqual([sections.at(-1).name, sections.at(-1).rows.length, stage.label], ["Pit", 1, "Organ"]);
 });
 
 test("best seats follow the drawn stage, aisles and tables", async () => {

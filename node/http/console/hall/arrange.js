@@ -18,6 +18,12 @@ export function replace(drawing, items) {
   return items.length ? { ...drawing, items: drawing.items.map((item) => byId.get(item.id) ?? item) } : drawing;
 }
 
+/** Makes a shape the stage. The old stage becomes a shape. @param {Drawing} drawing @param {number} id @param {string} label Unless it has one. */
+export const makeStage = (drawing, id, label) => replace(drawing, drawing.items.map((item) => {
+  if (item.kind === "shape" && item.id === id) return { ...item, kind: "stage", label: item.label || label };
+  return item.kind === "stage" ? { ...item, kind: "shape" } : item;
+}));
+
 /** @param {Drawing} drawing @param {Item} item @returns {Drawing} */
 export const add = (drawing, item) => ({ ...drawing, items: [...drawing.items, { ...item, id: nextId(drawing.items) }] });
 

@@ -29,7 +29,7 @@ export function seatDetails({ drawing, seats }, seat) {
 
 /** @param {Record<"seats" | "standing" | "wheelchair", number>} counts */
 export const capacity = (counts) => /** @type {const} */ (["seats", "standing", "wheelchair"])
-  .filter((name) => counts[name]).map((name) => t(`hall.count.${name}`, { count: counts[name] })).join(" · ") || t("hall.count.none");
+  .filter((name) => counts[name]).map((name) => t(`hall.count.${name}`, { count: counts[name] }).replaceAll(" ", "\u00a0")).join(" · ") || t("hall.count.none");
 
 /** @param {Drawing} drawing @param {import("./review.js").Finding} finding */
 export const findingText = (drawing, { kind, seats, item }) =>

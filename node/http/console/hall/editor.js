@@ -45,7 +45,7 @@ function findings(view, close) {
     function show() {
       close();
       if (finding.item) return state.select([finding.item]);
-      state.set({ tool: "seats", items: [], seats: finding.seats });
+      state.set({ tool: "seats", items: [], seats: finding.seats, cursor: finding.seats[0] });
       view.fit(boxOf(finding.seats, 100));
     }
     return callout("warn", h("p", {}, findingText(state.drawing, finding)), finding.kind !== "stage" && bar(button(t("hall.finding.show"), show, "small")));

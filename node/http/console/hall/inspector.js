@@ -67,7 +67,7 @@ export function inspector(view) {
   function update() {
     const { tool, items, seats, drawing } = state;
     const bands = drawing.bands.map(({ id, name }) => (tool === "paint" ? id : [id, name]));
-    const wanted = JSON.stringify([tool, items.map(({ id }) => id), Math.min(2, seats.length), seats[0]?.item, bands, drawing.items.length]);
+    const wanted = JSON.stringify([tool, items.map(({ id, kind }) => kind + id), Math.min(2, seats.length), seats[0]?.item, bands, drawing.items.length]);
     // Controls stay while only values change, so that typing and dragging keep the focus.
     if (wanted === shown) return fields.refresh();
     const focused = element.contains(document.activeElement) ? document.activeElement : null;

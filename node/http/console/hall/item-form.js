@@ -6,7 +6,7 @@
 import { bar, button, h } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
-import { SIDES, beside, duplicate, faced, isCopyable, linedUp, mirror, replace, stageOf, turned } from "./arrange.js";
+import { SIDES, beside, duplicate, faced, isCopyable, linedUp, makeStage, mirror, replace, stageOf, turned } from "./arrange.js";
 import { REACH_MAX, ROWS_MAX, ROW_SEATS_MAX, SEAT_SIZE, TABLE_SEATS_MAX, isBlock, sectionNames } from "./drawing.js";
 import { group, pair } from "./fields.js";
 import { outlineOf } from "./geometry.js";
@@ -124,6 +124,8 @@ function areaFields(state, fields, { kind, width, height }) {
         : fields.text(t("hall.colour"), { ...colour, get: () => colour.get() ?? "#9aa1ac" }, { type: "color" })),
     pair(/** @type {const} */ (["width", "height"]).map((name) => fields.number(t(`hall.${name}`), property(state, name), 1, REACH_MAX, "any"))),
     state.items.length === 1 && cornerField(state, fields),
+    state.items.length === 1 && kind === "shape"
+      && bar(button([icon("stage"), t("hall.asStage")], () => state.edit(makeStage(state.drawing, state.items[0].id, t("hall.word.stage"))), "small")),
   ];
 }
 

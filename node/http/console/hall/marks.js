@@ -1,9 +1,9 @@
 // Edits of single seats: price bands, wheelchair places, aisles, and adding or moving a seat.
 
-/** @import { Block, Drawing, Mark, Point } from "./drawing.js" */
+/** @import { Block, Drawing, Imported, Mark, Point } from "./drawing.js" */
 /** @import { Seat, SeatRef } from "./layout.js" */
-import { replace } from "./arrange.js";
-import { PITCH, isBlock } from "./drawing.js";
+import { add, replace } from "./arrange.js";
+import { PITCH, isBlock, sectionNames } from "./drawing.js";
 import { distance, rounded, toLocal } from "./geometry.js";
 import { layoutOf, rowOf } from "./layout.js";
 import { unusedName } from "./numbering.js";
@@ -99,4 +99,22 @@ export function extendRow(drawing, seat) {
   marks[isAtStart ? 0 : line.seats.length] = { band, dx, dy };
   const lines = block.lines.with(seat.row, { ...line, seats: isAtStart ? [added, ...line.seats] : [...line.seats, added] });
   return replace(drawing, [{ ...block, lines, marks: { ...block.marks, [seat.row]: marks } }]);
+}
+
+/** Returns some rows of a block, with the labels that they have now. @param {Imported} block @param {number[]} rows @returns {Imported} */
+const partOf = (block, rows) => ({
+  ...block, lettering: "", rowNames: {},
+  lines: rows.map((row) => ({ ...block.lines[row], label: layoutOf(block).rows[row].label })),
+  marks: Object.fromEntries(rows.map((row, at) => [at, block.marks[row] ?? {}])),
+});
+
+/** Moves the imported rows that have any of the seats to a new section. Many plans have all their blocks in one.
+ * @param {Drawing} drawing @param {SeatRef[]} seats */
+export function splitRows(drawing, seats) {
+  return drawing.items.filter((item) => item.kind === "imported").reduce((next, block) => {
+    const chosen = new Set(seats.filter(({ item }) => item === block.id).map(({ row }) => row));
+    const [leaving, staying] = [true, false].map((side) => [...block.lines.keys()].filter((row) => chosen.has(row) === side));
+    if (!leaving.length || !staying.length) return next;
+    return add(replace(next, [partOf(block, staying)]), { ...partOf(block, leaving), section: unusedName(block.section, sectionNames(next.items)) });
+  }, drawing);
 }

@@ -50,13 +50,14 @@ function onItems(view, from, event) {
   if (handle) return { move: (to) => state.edit(replace(drawing, [handle.drag(to)]), handle), edits: handle };
   // The picture stays still under whatever is traced from it, unless it is selected.
   const loose = drawing.items.filter(({ kind }) => kind !== "picture");
-  const item = itemAt(loose, from) ?? items.find((one) => contains(layoutOf(one).frame, toLocal(one, from)));
+  const top = itemAt(loose, from);
+  const item = itemAt(items, from) ?? top ?? items.find((one) => contains(layoutOf(one).frame, toLocal(one, from)));
   const kept = event.shiftKey || event.ctrlKey || event.metaKey ? items : [];
   if (!item) {
     const take = (/** @type {Box} */ box) => state.select(loose.filter((one) => kept.includes(one) || contains(box, centreOf(layoutOf(one).box))));
     return { ...(isTouch ? panning(view, from) : boxing(view, from, take)), click: () => state.select(kept) };
   }
-  if (items.includes(item)) return { ...moving(view, from, item), click: () => state.select(kept.length ? kept.filter((one) => one !== item) : [item]) };
+  if (items.includes(item)) return { ...moving(view, from, item), click: () => state.select(kept.length ? kept.filter((one) => one !== item) : [top ?? item]) };
   // A finger moves only what is already selected, so that looking around changes nothing.
   if (isTouch) return { ...panning(view, from), click: () => state.select([item]) };
   state.select([...kept, item]);

@@ -67,6 +67,7 @@ export class Scene {
     if (view.isThumbnail) return;
     this.#seatLabels(seats);
     if (SEAT_SIZE * view.scale >= ROW_LABELS_FROM) items.filter(isBlock).forEach((block) => this.#rowLabels(block));
+    for (const item of view.state.items) this.#polygon(cornersOf(layoutOf(item).frame).map(placing(item)), this.#theme.accent, 0);
     this.#sectionNames();
     this.#selection();
   }
@@ -210,7 +211,7 @@ export class Scene {
         const from = inner ?? { x: end.x + 1, y: end.y };
         const share = (PITCH * 0.95) / distance(end, from);
         const at = { x: end.x + (end.x - from.x) * share, y: end.y + (end.y - from.y) * share };
-        if (contains(seen, at)) this.#write(label, this.#pixel(at), Math.max(8, 11 * scale), this.#theme.quiet);
+        if (contains(seen, at)) this.#write(label, this.#pixel(at), Math.max(9, 11 * scale), this.#theme.quiet);
       }
     }
   }
@@ -249,7 +250,6 @@ export class Scene {
 
   #selection() {
     const [{ state, marquee, guides: { x, y }, handles, scale }, { accent, panel }, seen] = [this.view, this.#theme, this.view.visible()];
-    for (const item of state.items) this.#polygon(cornersOf(layoutOf(item).frame).map(placing(item)), accent, 0);
     if (marquee) this.#polygon(cornersOf(marquee), accent, 0.1);
     if (x !== undefined) this.#polygon([{ x, y: seen.top }, { x, y: seen.bottom }], accent, 0);
     if (y !== undefined) this.#polygon([{ x: seen.left, y }, { x: seen.right, y }], accent, 0);

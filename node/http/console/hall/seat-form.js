@@ -8,8 +8,8 @@ import { replace } from "./arrange.js";
 import { group, pair } from "./fields.js";
 import { bandField } from "./item-form.js";
 import { rowOf } from "./layout.js";
-import { blockOf, extendRow, mark, paint } from "./marks.js";
-import { deleteSelection } from "./tools.js";
+import { blockOf, extendRow, mark, paint, splitRows } from "./marks.js";
+import { append, deleteSelection } from "./tools.js";
 
 /** @param {import("./state.js").State} state @param {Fields} fields */
 export function seatForm(state, fields) {
@@ -37,5 +37,6 @@ export function seatForm(state, fields) {
       fields.check(t("hall.seat.blocked"), property("blocked")),
       kind !== "table" && fields.check(t("hall.seat.aisle"), property("aisle"))),
     bar(isOne && kind === "imported" && button([icon("plus"), t("hall.extend")], () => state.edit(extendRow(state.drawing, state.seats[0])), "small"),
+      kind === "imported" && button(t("hall.split"), () => append(state, splitRows(state.drawing, state.seats)), "small"),
       button([icon("trash"), t("delete")], () => deleteSelection(state), "small")));
 }

@@ -44,7 +44,7 @@ export class Stamps {
 /** Returns a ring's coverage of each pixel. Small ones have a mask for every third of a pixel, or rows would look uneven.
  * @param {number} outer @param {number} inner By default it is a disc. */
 export function ring(outer, inner = -1) {
-  const [side, phases] = [2 * Math.ceil(outer) + 1, outer < 8 ? 3 : 1];
+  const [side, phases] = [2 * Math.ceil(outer) + 1, outer < 14 ? 3 : 1];
   const masks = Array.from({ length: phases * phases }, (_, phase) => {
     const [x, y] = [phase % phases, Math.floor(phase / phases)].map((part) => (side >> 1) + (part + 0.5) / phases - 0.5);
     return new Uint8ClampedArray(side * side).map((_, at) => {

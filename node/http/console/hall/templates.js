@@ -12,7 +12,7 @@ const [PREMIUM, STANDARD, ECONOMY] = [1, 2, 3];
 /** @param {Words} word @param {Item[]} items @returns {Drawing} */
 const hall = (word, items, bands = ["premium", "standard", "economy"]) => ({
   format: FORMAT, name: "",
-  bands: bands.map((name, at) => ({ id: at + 1, name: word(name), color: COLOURS[at] })),
+  bands: bands.map((name, at) => ({ id: at + 1, name: word(name), color: COLOURS[name === "standard" ? 1 : at] })),
   items: items.map((item, at) => ({ ...item, id: at + 1 })),
 });
 

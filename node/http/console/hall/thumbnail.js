@@ -11,7 +11,10 @@ export function thumbnail(load, signal) {
     if (!entries.some(({ isIntersecting }) => isIntersecting)) return;
     observer.disconnect();
     // The picture is decoration: without it, the card still works.
-    load().then((drawing) => signal.aborted || new View(canvas, new State(drawing), signal, true), () => {});
+    load().then((drawing) => {
+      const items = drawing.items.filter(({ kind }) => kind !== "picture");
+      if (!signal.aborted) new View(canvas, new State({ ...drawing, items }), signal, true);
+    }, () => {});
   }, { rootMargin: "100%" });
   observer.observe(canvas);
   signal.addEventListener("abort", () => observer.disconnect());

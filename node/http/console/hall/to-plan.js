@@ -83,16 +83,18 @@ function planArea(area, position) {
 
 /** Returns a function that keeps IDs unless they were used before, as they are in the copy of an imported block. */
 function uniqueIds() {
-  const used = new Set();
-  /** @param {Kept | undefined} kept @param {string} [guid] @returns {Kept} */
+  /** @type {Record<string, Set<unknown>>} */
+  const used = { uuid: new Set(), zone_id: new Set(), seat_guid: new Set() };
+  const isRepeated = (/** @type {Set<unknown>} */ ids, /** @type {unknown} */ id) => ids.size === ids.add(id).size;
+  /** @param {Kept | undefined} kept @param {string} [guid] */
   return (kept, guid) => {
-    const fields = { ...kept };
-    for (const name of ["uuid", "zone_id", "seat_guid"]) if (name in fields && used.has(name + fields[name])) delete fields[name];
+    /** @type {Kept} */
+    const fields = {};
+    for (const name in kept) if (!used[name] || !isRepeated(used[name], kept[name])) fields[name] = kept[name];
     if (guid && !fields.seat_guid) {
-      while (used.has(`seat_guid${guid}`)) guid += "x";
+      while (isRepeated(used.seat_guid, guid)) guid += "x";
       fields.seat_guid = guid;
     }
-    for (const name in fields) used.add(name + fields[name]);
     return fields;
   };
 }

@@ -40,7 +40,7 @@ async function edit(page, id) {
   if (imported?.hall.id === id) {
     const { hall, warnings } = imported;
     imported = undefined;
-    const listed = h("details", {}, h("summary", {}, t("hall.import.warnings", { count: warnings.length })), warnings.map((warning) => h("p", {}, detail(warning))));
+    const listed = h("details", { open: warnings.length < 3 }, h("summary", {}, t("hall.import.warnings", { count: warnings.length })), warnings.map((warning) => h("p", {}, detail(warning))));
     return [warnings.length > 0 && callout("warn", listed), editor(page, { ...hall, organiser }, {})];
   }
   const draft = new Drafts(page.session).get(id);
