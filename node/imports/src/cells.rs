@@ -110,7 +110,7 @@ pub(crate) fn amount(
         return Ok(None);
     }
     // A workbook holds 19.99 as 19.989999999999998.
-    let is_float = row.cell(field).is_some_and(|cell| !cell.is_exact);
+    let is_float = text.contains(['E', 'e']) || row.cell(field).is_some_and(|cell| !cell.is_exact);
     let read = match text.parse::<f64>() {
         Ok(number) if is_float && (0.0..1e12).contains(&number) => {
             Ok((number * 10_f64.powi(currency.exponent as i32)).round() as i64)

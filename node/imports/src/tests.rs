@@ -98,7 +98,7 @@ impl Events for Theatre {
                     .map_or_else(StepReply::Refused, |()| StepReply::Done);
             }
         }
-        self.died.notify_one();
+        self.died.notify_waiters();
         std::future::pending().await
     }
 }

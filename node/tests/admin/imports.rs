@@ -28,7 +28,10 @@ fn promo_codes_are_added_all_or_none() {
             .text()
             .contains("row 3")
     );
-    for (file, counts) in [("Code\nAB-12\nn/a\n", [1, 0]), ("ab12\nCD-34\n", [1, 1])] {
+    for (file, counts) in [
+        ("Code\nAB-12\nn/a\n", [1, 0]),
+        ("Code\nab12\nCD-34\n", [1, 1]),
+    ] {
         let report = done(import(file));
         assert_eq!([&report["added"], &report["existing"]], counts);
     }
@@ -101,7 +104,11 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     });
     assert_eq!(reasons, ["", "revoked"]);
 
-    call("POST", &path(&format!("orders/{order}/refund")), "{}");
+    call(
+        "POST",
+        &path(&format!("orders/{order}/refund")),
+        r#"{"reason": "ill"}"#,
+    );
     assert_eq!(scan("code", "0555"), "canceled");
     assert!(call("GET", &path("debts"), "").to_string().contains(&order));
 }

@@ -5,6 +5,7 @@
 // It also prints the longest wait of a request for the same event during each import.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { Node, each } from "./node.mjs";
@@ -29,9 +30,19 @@ const FILES = {
 
 const node = await Node.start();
 
+/** Returns the node's CPU time in hundredths of a second. */
+const ticks = () => readFileSync(`/proc/${node.process.pid}/stat`, "utf8").split(" ").slice(13, 15).reduce((sum, part) => sum + Number(part), 0);
+
+/** Waits for an import that has outlasted its request. An empty file is refused at once, with 409 until then. */
+async function outlast(error, path) {
+  if (!error.message.includes("UNKNOWN_OUTCOME") || !path.includes("/imports?")) throw error;
+  while ((await node.fetch("POST", path, "")).status === 409) await sleep(500);
+}
+
 async function timed(method, path, body) {
-  const start = performance.now();
-  return { ...await node.call(method, path, body), seconds: Number(((performance.now() - start) / 1000).toFixed(2)) };
+  const [start, before] = [performance.now(), ticks()];
+  const answer = await node.call(method, path, body).catch((error) => outlast(error, path));
+  return { ...answer, cpu: (ticks() - before) / 100, seconds: Number(((performance.now() - start) / 1000).toFixed(2)) };
 }
 
 try {
@@ -48,8 +59,9 @@ try {
     do waits.push((await timed("GET", path)).seconds);
     while (!await Promise.race([importing, sleep(50)]));
     const [imported, repeated] = [await importing, await timed("POST", `${path}/imports?kind=${kind}`, file)];
-    console.log(`${kind}: check ${checked.seconds} s, import ${imported.seconds} s, repeat ${repeated.seconds} s, longest wait ${Math.max(...waits)} s`);
-    assert.deepEqual([imported.added, repeated.added, repeated.existing, imported.seconds < 30], [rows, 0, rows, true]);
+    console.log(`${kind}: check ${checked.seconds} s, import ${imported.seconds} s (CPU ${imported.cpu} s), repeat ${repeated.seconds} s, longest wait ${Math.max(...waits)} s`);
+    assert.deepEqual([checked.added, repeated.added, repeated.existing], [rows, 0, rows]);
+    if (imported.seconds >= 30) process.exitCode = 1;
   }
 } finally {
   await node.stop();

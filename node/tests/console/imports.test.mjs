@@ -91,3 +91,15 @@ test("a seat that is taken after the preview stops the whole season, in Chinese"
   await finish(page, "完成");
   assert.deepEqual(await sold(), [2, 2, 1]);
 });
+
+test("a seat list with an unknown heading opens in the hall editor", async (t) => {
+  const page = await tab(t, { key: await rig.node.organiser("Opera") });
+  await go(page, "#/halls/new");
+  await press(page, "Import seat list");
+  await choose(page, texts("en")["import.seats.example"].replace("Seat,", "Chair,"));
+  await page.getByText("choose the column with the seats").waitFor();
+  await inspect(page, "imports-seats");
+  await page.getByLabel("Import Chair as").selectOption("Seat");
+  await press(page, "Import 4 seats");
+  await page.locator(".hall-editor").waitFor();
+});

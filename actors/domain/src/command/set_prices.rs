@@ -21,10 +21,11 @@ impl Sale {
         if self.orders.sells_by(list) {
             return Ok(self.done(0, SeatRuns::default()));
         }
-        let prices = self
-            .orders
-            .prices()
-            .filter(|prices| prices.are_used() || self.after_sale.transfers.len() > 0);
+        let prices = self.orders.prices().filter(|prices| {
+            prices.are_used()
+                || self.after_sale.transfers.len() > 0
+                || self.after_sale.vouchers.len() > 0
+        });
         if let Some(present) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.
             let money = |list: &PriceList| (list.list.currency.clone(), list.list.decimals);

@@ -163,6 +163,10 @@ function open(job, first) {
       if (isOpen && after && !after.added && !after.error_count) return finish(report);
       fields.disabled = false;
       show(after ?? report);
+      if (after?.error_count) {
+        status.textContent = t("import.overtaken");
+        return root.scrollIntoView();
+      }
       fail(isOpen ? new Problem({ reason: after ? "IMPORT_ABORTED" : "UNKNOWN_OUTCOME" }) : error, () => commit(report, isOpen), true);
     }
   }

@@ -21,7 +21,7 @@ export function findings(report, kind) {
   const item = (error) => {
     const column = report.fields.find(({ name }) => name === error.field)?.column;
     const place = t(column ? "import.cell" : "import.row", { row: String(error.row), column: letters(column ?? 0) });
-    return h("li", {}, h("strong", {}, place), h("p", { class: "sentence" }, detail(error.message)));
+    return h("li", {}, h("strong", {}, place), h("p", {}, detail(error.message).replace(/^[a-z]/, (first) => first.toUpperCase())));
   };
   const tiles = [{ label: t("import.rows"), value: number(report.rows) }, { label: t(`import.${kind}.added`), value: number(report.added) }];
   if (report.existing) tiles.push({ label: t("import.existing"), value: number(report.existing) });

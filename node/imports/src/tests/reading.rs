@@ -72,7 +72,7 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
         b"Verkauf;;\r\n\r\nStrichcode;Datum;Reihe;Platz;Preis (EUR);Vorname;Nachname\r\n;;\r\n'004711;2.3.27;b;07;19,99 \x80;Zo\xeb;Gro\xdf\r\nSumme;;;;19,99\r\n".into(),
         plain.replace(',', "\t").encode_utf16().flat_map(u16::to_le_bytes).collect(),
         "name,SEAT,price,Date,Time,barcode\nZoë  Groß,\"Stalls, Row B, Seat 7\",€19.99,3/2/2027,7:30 PM,4711.0\n\nPrinted on 5 May\n".into(),
-        "条码,日期,座位,票价,姓名,状态\n4711,2027年3月2日,B排7座,19.99,Zoë Groß,已支付\n4712,2027年3月2日,B排7座,5,Bo,已退票\n".into(),
+        "条码,日期,座位,票价,姓名,状态\n4711,2027年3月2日,B排7座,1.999E+01,Zoë Groß,已支付\n4712,2027年3月2日,B排7座,5,Bo,已退票\n".into(),
         format!("{plain}{}\n", plain.lines().next().unwrap()).into(),
         workbook("", "Barcode,Date,Seat,Price,Name\n0=4711,1=46448.8125,B7,2=19.989999999999998,Zoë Groß"),
         workbook("date1904='1'", "Barcode,Date,Seat,Price,Name\n2=4711,1=44986,B-7,0=19.99,Zoë Groß"),
