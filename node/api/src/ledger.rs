@@ -150,7 +150,7 @@ fn account_title(books: &Ledger, account: Account, partners: &BTreeMap<u32, Stri
         Account::Unmatched { .. } => format!("Unmatched payments at {which}"),
         Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
         Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
-        Account::Tax { .. } => format!("Tax at {which}%"),
+        Account::Tax { .. } => format!("VAT {which}%"),
         Account::Bank => "Platform bank account".into(),
         Account::Organiser => "Organiser".into(),
         Account::Vouchers => "Unspent vouchers".into(),

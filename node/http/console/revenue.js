@@ -59,7 +59,7 @@ function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week)
   const capacity = sold + free + held || 1;
   const expected = (sold + Math.max(0, tickets) * (Date.parse(starts_at ?? "") - now()) / WEEK_MS) / capacity;
   const outlook = tickets <= 0 ? t("revenue.pace.none")
-    : t(expected >= 1 ? "revenue.pace.full" : "revenue.pace.share", { count: tickets, percent: percent(Math.floor(expected * 100) / 100) });
+    : t(expected >= 1 ? "revenue.pace.full" : "revenue.pace.share", { count: tickets, percent: percent(Math.ceil(expected * 100) / 100) });
   return h("li", { class: "accounting-pace" }, performance(name, starts_at, time_zone, `#/events/${event_id}/reports?report=pace`),
     h("span", {}, t("revenue.sold", { percent: percent(sold / capacity) }), meter(sold / capacity), h("small", {}, sold_out ? t("problem.SOLD_OUT") : outlook)));
 }

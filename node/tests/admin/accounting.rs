@@ -23,7 +23,7 @@ prices = { Any = 5000 }
 
 /// Creates an event and sells two tickets. Returns its ID, its path and the order's path.
 fn sell(house: &House, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
-    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 20)).unwrap();
+    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 600)).unwrap();
     let create = format!(
         "/v1/events?name=Aida&organiser={OURS}&test_mode={test_mode}&starts_at={}",
         moment(starts_ms)

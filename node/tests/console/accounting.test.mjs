@@ -62,7 +62,7 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await inspect(page, "accounting-events");
   await press(page.getByRole("dialog"), "Show report");
   await page.getByRole("heading", { name: "Summary", exact: true }).waitFor();
-  assert.deepEqual(await lines(page), ["Sales €677.70", "Refunds -€107.00", "Gross €570.70", "Tax at 7% -€35.00", "Tax at 19% -€5.70", "Net €530.00",
+  assert.deepEqual(await lines(page), ["Sales €677.70", "Refunds -€107.00", "Gross €570.70", "VAT 7% -€35.00", "VAT 19% -€5.70", "Net €530.00",
     "Ticket income €500.00", "Fee income €30.00", "Net €530.00", "Discounts, already deducted €160.50"]);
   await inspect(page, "accounting");
 

@@ -34,9 +34,8 @@ pub struct OrderMoney {
     pub reversals: Vec<Reversal>,
     /// Standing places that stay sold because their visitors were inside when their tickets were cancelled.
     pub occupied: Vec<SeatRun>,
-    /// The discount and the money that the partner collected, before the order changed. Only reports read them.
+    /// The discount before the order first changed. Only reports read it.
     pub first_discount: i64,
-    pub first_collected: i64,
 }
 
 /// What the buyer of a resold ticket paid above face value, less what went back of that.
@@ -62,6 +61,8 @@ pub struct Reversal {
     pub credit: i64,
     /// The money that a lost dispute took.
     pub disputed: i64,
+    /// What unsold leased tickets took off the partner's first collection. Negative if they are later reported as sold.
+    pub uncollected: i64,
     /// The seller's profit, if the ticket was resold.
     pub resale_profit: Option<i64>,
     /// The section and the seat of each ticket.
@@ -87,9 +88,9 @@ pub enum ReversalReason {
 }
 
 stored!(OrderMoney: posted kept posted_for_kept kept_by_rate goodwill last_funds premium unpaid profit_paid unsold
-    reversals occupied first_discount first_collected);
+    reversals occupied first_discount);
 stored!(Premium: seller fund);
-stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed resale_profit seats
+stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed uncollected resale_profit seats
     note);
 stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
 

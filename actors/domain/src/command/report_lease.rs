@@ -77,6 +77,7 @@ impl Sale {
         money.reversals.push(Reversal {
             at_ms,
             by_partner: amount,
+            uncollected: amount.saturating_neg(),
             ..Reversal::default()
         });
         self.put_money(order, money);

@@ -5,7 +5,6 @@
 
 use core::ops::{Range, RangeInclusive};
 
-use crate::after_sale::ReversalReason;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause, Currency, Posting};
 use crate::price::sum;
@@ -134,24 +133,15 @@ impl Sale {
     fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let mut movements = self.at_partner(order);
         // A lease is posted as sold. Its end and late reports then rewrite the first movement.
-        if let Some(money) = self.recorded_money(order)
-            && let Some(end) = money
-                .reversals
-                .iter()
-                .find(|it| it.reason == ReversalReason::Unsold)
-        {
-            let total = |movements: &[(u64, i64)]| sum(movements.iter().map(|(_, amount)| *amount));
-            let collected = total(&movements);
-            if let Some((_, first)) = movements.first_mut() {
-                *first = money.first_collected;
+        if let Some((_, first)) = movements.first_mut() {
+            for reversal in self.reversals(order) {
+                *first = first.wrapping_add(reversal.uncollected);
+                add(
+                    reversal.at_ms,
+                    RevenueItem::Sales,
+                    reversal.uncollected.wrapping_neg(),
+                );
             }
-            movements
-                .retain(|(at_ms, _)| self.books().postings_at(*at_ms).any(|it| it.order == order));
-            add(
-                end.at_ms,
-                RevenueItem::Sales,
-                collected.wrapping_sub(total(&movements)),
-            );
         }
         for (at_ms, amount) in movements {
             add(at_ms, direction(amount), amount);

@@ -20,7 +20,7 @@ function statement(sums, namesCurrency) {
   const always = (/** @type {string} */ name, look = "") => line(label(name), amount(name), look);
   const ifAny = (/** @type {string} */ name) => Number(sums[name]) !== 0 && always(name);
   const taxes = Object.keys(sums).filter((name) => name.startsWith("tax_") && Number(sums[name]) !== 0)
-    .map((name) => line(t("accounting.rate", { rate: name.split("_")[1] }), decimal(`-${sums[name]}`.replace("--", ""), sums.currency)));
+    .map((name) => line(t("account.tax", { which: name.split("_")[1] }), decimal(`-${sums[name]}`.replace("--", ""), sums.currency)));
   /** @param {string} name @param {Child[]} lines */
   const part = (name, ...lines) => h("div", {}, h("h3", {}, label(name)), h("dl", {}, lines));
   return [

@@ -299,6 +299,7 @@ impl Sale {
         let total = match source {
             Source::Partner if record.reason == ReversalReason::Unsold => {
                 // The box office never collected this money.
+                record.uncollected = record.uncollected.saturating_add(amount);
                 return self.change_case(order, |case| {
                     if let Some((_, collected)) = case.at_partner.first_mut() {
                         *collected = collected.saturating_sub(amount);

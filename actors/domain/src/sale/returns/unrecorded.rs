@@ -12,10 +12,6 @@ impl Sale {
             posted: self.earned(order),
             premium: self.unrecorded_premium(order),
             first_discount: self.discount(order),
-            first_collected: self
-                .at_partner(order)
-                .first()
-                .map_or(0, |(_, amount)| *amount),
             ..OrderMoney::default()
         };
         if self.has_money_history(order)
