@@ -12,7 +12,7 @@ export async function smtpServer(test) {
   const server = createServer((socket) => {
     let message = null;
     const reply = (text) => socket.write(`${text}\r\n`);
-    socket.unref();
+    socket.unref().on("error", () => socket.destroy());
     reply("220 mock");
     // A node that is killed resets its connections.
     createInterface({ input: socket, crlfDelay: Infinity }).on("error", () => socket.destroy()).on("line", (line) => {

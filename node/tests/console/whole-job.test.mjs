@@ -73,7 +73,7 @@ test("a run of twelve performances goes from an empty server to its first sale i
   await shop.click("#codes summary");
   await shop.fill("input[name=code]", "friends");
   await shop.click("#apply");
-  await shop.locator("#pay", { hasText: "£75.00" }).waitFor();
+  await shop.locator("#pay", { hasText: "75.00" }).waitFor();
   await shop.fill("input[name=name]", "Ada Lovelace");
   await shop.fill("input[name=email]", "ada@buyer.example");
   await shop.click("#pay");

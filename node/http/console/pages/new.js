@@ -84,12 +84,14 @@ export async function open({ session, signal, params, heading }) {
       ],
       mode),
     panel({ title: t("new.where"), icon: "pin" },
-      h("div", { class: "pair" },
+      h("div", { class: "halves" },
         input(t("event.venue"), "venue", { maxlength: 200, value: last?.venue }), input(t("event.address"), "address", { maxlength: 200, value: last?.address })),
       cards("seating", [["hall", "seat"], ["standing", "standing"]], "hall"), seated, standing),
     panel({ title: t("new.when"), icon: "calendar" }, dates.element, zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone)),
   ], [confirm, quiet(t("new.next"))], (given, key) => create(given, dates.checked(given.zone), key));
 
+  // Scrolling through the form must not zoom the map.
+  preview.addEventListener("wheel", (event) => event.stopPropagation(), { capture: true, passive: true });
   async function showHall() {
     const id = hall.value;
     const map = id && await hallPreview(`/v1/halls/${id}/layout`, signal).catch((error) => problemBox(error, showHall));

@@ -43,7 +43,8 @@ async function complete(method, event, body) {
   for (;;) {
     /** @type {Api["SeriesResult"]} */
     const { performances, warnings } = await send(method, `${pathOf(event)}/series`, body(pending));
-    for (const note of [...warnings, ...performances.flatMap((one) => one.notes)]) notes.add(note);
+    // The notes of a copy repeat the warnings about the original's files.
+    for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))]) notes.add(note);
     const failure = performances.find(({ error }) => error)?.error;
     if (failure) throw Object.assign(new Problem(failure), { isPartial: true });
     pending = performances.filter(({ outcome }) => outcome === "pending").map(({ event_id }) => event_id);
