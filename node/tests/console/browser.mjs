@@ -69,9 +69,9 @@ export async function go(page, hash) {
   }), hash);
 }
 
-/** Saves a picture of the page. Very long pages are cut off, because they take seconds to encode. */
-export const picture = (page, name) =>
-  page.screenshot({ path: join(process.env.PICTURES, `${name}.png`), fullPage: true, clip: { x: 0, y: 0, width: 4000, height: 4000 } });
+/** Saves a picture of the page. Of a very long page it takes only the visible part, which is much faster. */
+export const picture = async (page, name) =>
+  page.screenshot({ path: join(process.env.PICTURES, `${name}.png`), fullPage: await page.evaluate(() => document.documentElement.scrollHeight < 5000) });
 
 /** Returns the page's violations of WCAG 2.2 at level AA. */
 export async function violations(page) {
