@@ -7,7 +7,7 @@ use onsale_engine::seat_names::ticket_place;
 use plan::names::{Numbered, named};
 use tickets::TicketId;
 
-use crate::Kind::{Count, Moment, Money, Share, Text};
+use crate::Kind::{Count, Moment, Money, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ const OF_TICKETS: [Column; 7] = [
     Column::summed("price", Money),
 ];
 
-/// These come last, so that the released columns keep their positions.
+/// These come last, so that the released columns keep their positions. A released ticket row has no JSON numbers.
 const ORDER_AMOUNTS: [Column; 3] = [
     Column::summed("discount", Money),
     Column::summed("fees", Money),
@@ -59,7 +59,7 @@ const ORDER_AMOUNTS: [Column; 3] = [
 ];
 const TICKET_AMOUNTS: [Column; 2] = [
     Column::summed("discount", Money),
-    Column::new("tax_rate", Share),
+    Column::new("tax_percent", Text),
 ];
 
 /// A cell of a spreadsheet holds 32,767 characters.
@@ -121,7 +121,7 @@ impl List {
                     let rate = priced
                         .zip(ticket.kind)
                         .map(|(priced, kind)| tax_ppm(priced, kind));
-                    let rate = rate.map_or(Cell::Empty, |ppm| Cell::Share(f64::from(ppm) / 1e6));
+                    let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
                     let entry = facts.first_entry(ticket);
                     ended(
                         vec![
