@@ -37,6 +37,7 @@ test("a standing concert is previewed, tried in test mode, and sold without its 
   await press(page, "Create event");
   await page.getByText("is in the past").waitFor();
   await page.getByLabel("Date and time").fill(inDays(30));
+  await page.getByLabel("Duration in hours").fill("2.5");
   await press(page, "Create event");
   for (const name of ["prices", "email", "legal", "payments", "real"]) await item(page, name, "missing");
   assert.ok(await page.getByRole("button", { name: "Start test sales" }).isDisabled());
@@ -70,7 +71,8 @@ test("a standing concert is previewed, tried in test mode, and sold without its 
   await inspect(page, "incomplete");
   await press(page, "Go on sale anyway");
   await page.getByRole("link", { name: "Open the shop" }).waitFor();
-  const { phase, test_mode, orders, seats, time_zone } = await node.call("GET", path);
+  const { phase, test_mode, orders, seats, time_zone, starts_at, ends_at } = await node.call("GET", path);
+  assert.equal(Date.parse(ends_at) - Date.parse(starts_at), 150 * 60000);
   assert.deepEqual([phase, test_mode, orders, seats.free, time_zone], ["open", false, 0, 5000, "Europe/Berlin"]);
 });
 
@@ -129,7 +131,7 @@ test("settings keep what their form does not show, and save only a mail server t
   await inspect(page, "legal");
 
   await go(page, "#/settings/mail");
-  const fields = { host: "127.0.0.1", port: String(smtp.port), username: "box", password: "a typo", sender: "box@opera.example", to: "eve@opera.example" };
+  const fields = { host: `127.0.0.1:${smtp.port}`, username: "box", password: "a typo", sender: "box@opera.example", to: "eve@opera.example" };
   for (const [field, text] of Object.entries(fields)) await page.fill(`[name=${field}]`, text);
   for (const [security, advice] of [["starttls", "does not use this encryption"], ["tls", "corrupt message"], ["none", "refused the login"]]) {
     await page.getByLabel("Encryption").selectOption(security);

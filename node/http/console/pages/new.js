@@ -25,12 +25,13 @@ function standingPlan(capacity) {
 }
 
 /** @param {Record<string, string>} given @param {string[]} starts @param {string} key */
-async function create({ name, kind, organiser, venue, address, zone, seating, hall, capacity, mode }, [first, ...others], key) {
+async function create({ name, kind, organiser, venue, address, zone, seating, hall, capacity, mode, hours }, [first, ...others], key) {
   if (seating === "hall" && !hall) throw new Error(t("new.hall.needed"));
   const plan = seating === "hall" ? await get(`/v1/halls/${hall}/plan`) : standingPlan(Number(capacity));
   const about = { name: name.trim(), organiser: organiser?.trim(), venue, address, time_zone: zone, starts_at: momentOf(first, zone), test_mode: mode === "test" };
+  const ends_at = new Date(Date.parse(about.starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString();
   /** @type {Api["EventSummary"]} */
-  const event = await send("POST", "/v1/events", { ...about, plan }, key);
+  const event = await send("POST", "/v1/events", { ...about, ends_at, plan }, key);
   sessionStorage.removeItem(DRAFT);
   // The hall editor has shown the plan's warnings.
   await setUp({ ...event, plan_warnings: [] }, key, others.length ? `#/series/${event.event_id}/checklist` : "/checklist", async (step) => {
@@ -87,7 +88,10 @@ export async function open({ session, signal, params, heading }) {
       h("div", { class: "halves" },
         input(t("event.venue"), "venue", { maxlength: 200, value: last?.venue }), input(t("event.address"), "address", { maxlength: 200, value: last?.address })),
       cards("seating", [["hall", "seat"], ["standing", "standing"]], "hall"), seated, standing),
-    panel({ title: t("new.when"), icon: "calendar" }, dates.element, zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone)),
+    panel({ title: t("new.when"), icon: "calendar" }, dates.element,
+      h("div", { class: "halves" },
+        input(t("new.hours"), "hours", { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true }, t("new.hours.hint")),
+        zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone))),
   ], [confirm, quiet(t("new.next"))], (given, key) => create(given, dates.checked(given.zone), key));
 
   // Scrolling through the form must not zoom the map.

@@ -31,11 +31,19 @@ export async function mailServerForm({ page, query, saved }) {
   port.oninput = () => void (security.value = ["tls", "starttls"].find((kind) => PORTS[kind] === port.value) ?? security.value);
   const [password, passwordHint] = [h("input", { name: "password", type: "password", autocomplete: "new-password" }), h("small")];
   const plain = { maxlength: 200, autocapitalize: "off", spellcheck: "false" };
+  const host = h("input", { ...plain, name: "host", required: true, value: server?.host, placeholder: "smtp.example.org" });
+  // Providers often give the server and its port as one address.
+  host.onchange = () => {
+    const parts = /^([^:]+):(\d+)$/.exec(host.value.trim());
+    if (!parts) return;
+    [, host.value, port.value] = parts;
+    port.dispatchEvent(new Event("input", { bubbles: true }));
+  };
   const remove = () => ask(t("smtp.remove"), quiet(t("smtp.remove.hint")),
     (_, key) => send("DELETE", `/v1/mail-server${query}`, undefined, key).then(() => saved(t("saved"))), submit(t("smtp.remove"), "danger"));
 
   const element = form([
-    input(t("smtp.host"), "host", { ...plain, required: true, value: server?.host, placeholder: "smtp.example.org" }),
+    field(t("smtp.host"), host),
     h("div", { class: "pair" }, field(t("smtp.security"), security), field(t("smtp.port"), port)),
     h("div", { class: "pair" },
       input(t("smtp.username"), "username", { ...plain, value: server?.username }),
