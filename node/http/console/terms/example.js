@@ -51,7 +51,8 @@ function refunds(draft, examples) {
   if (!examples.quote) return paid;
   const final = draft.types.find((type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id));
   if (!examples.refunds.length) return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
-  return [paid, timeline([
+  const isRising = examples.refunds.some((tier, at, all) => at > 0 && tier.amount > all[at - 1].amount);
+  return [paid, isRising && callout("warn", t("terms.example.rising")), timeline([
     ...examples.refunds.map(({ until, amount: minor }) => [
       until ? t("terms.example.until", { time: time(until, draft.page.zone, "start") }) : t("terms.example.end"),
       line([t("terms.example.gets"), until && Date.parse(until) < now() && [" ", badge(t("terms.example.passed"), "warn")]], h("strong", {}, amount(minor, examples))),
