@@ -50,13 +50,27 @@ impl Admin {
             .map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
         let (kind, now_ms) = (query.kind, self.now_ms());
-        let file = self
+        let mut file = self
             .parse(event_id, move || {
                 File::read(&bytes, query, event_id, performances, &zone, now_ms)
             })
             .await??;
         if kind == ImportKind::PromoCodes {
             return self.import_code_file(by, event_id, key, file).await;
+        }
+        if kind == ImportKind::Vouchers {
+            for other in self.related_performances(event_id)? {
+                if other.event_id != event_id
+                    && let Ok(replica) = self.replica(other.event_id)
+                {
+                    let sale = self.look(&replica, |sale, _| Sale::clone(sale)).await?;
+                    file = self
+                        .parse(event_id, move || {
+                            onsale_imports::refuse_vouchers_of(file, &other, &sale)
+                        })
+                        .await?;
+                }
+            }
         }
         let master = agreed_master(Arc::clone(&self.parts.place) as _)
             .await

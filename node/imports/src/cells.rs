@@ -16,6 +16,9 @@ const VALID: &str = "paid p valid sold confirmed complete completed active open 
     bezahlt gultig verkauft aktiv paye valide 已支付 已付款 已出票 有效";
 const VOID: &str = "cancelled canceled c refunded r returned void voided expired e deleted invalid inactive redeemed notattending \
     storniert erstattet abgelaufen eingelost annule rembourse 已取消 已退款 已退票 已过期 作废";
+const ACCEPTED: &str =
+    "yes y x 1 true ok accepted confirmed attending coming ja zugesagt oui 是 出席 已确认";
+const DECLINED: &str = "no n 0 false declined cancelled canceled notattending notcoming regrets nein abgesagt non 否 不出席 已取消";
 
 /// Returns a field's text, or nothing for a placeholder such as `n/a`.
 pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
@@ -151,6 +154,25 @@ pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, Fault> {
             "status",
             format!(
                 "the status \"{text:.40}\" does not say whether the row is valid. Change it to paid or cancelled"
+            ),
+        ))
+    }
+}
+
+/// Returns whether a guest is not coming. One who has not replied is expected.
+pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, Fault> {
+    let text = value(row, "rsvp");
+    let reply = fold(text);
+    let is_in = |words: &str| words.split(' ').any(|word| word == reply);
+    if reply.is_empty() || is_in(ACCEPTED) {
+        Ok(false)
+    } else if is_in(DECLINED) {
+        Ok(true)
+    } else {
+        Err((
+            "rsvp",
+            format!(
+                "\"{text:.40}\" does not say whether the guest is coming. Change it to yes or no, or leave this column out"
             ),
         ))
     }

@@ -82,7 +82,7 @@ pub(crate) fn with_seats(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<Seats>)
 }
 
 /// Names a performance by its start, or else by its name.
-fn label(performance: &Performance) -> String {
+pub(crate) fn label(performance: &Performance) -> String {
     performance.starts_at.map_or_else(
         || performance.name.clone(),
         |start| start.strftime("%Y-%m-%d %H:%M").to_string(),

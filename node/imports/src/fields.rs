@@ -11,18 +11,19 @@ pub(crate) const DATES: [&str; 3] = ["event_date", "event_time", "expires"];
 #[rustfmt::skip] // A table.
 pub(crate) fn of(kind: ImportKind) -> &'static [Field] {
     const ORDER: Field = ("order", &["order number", "order code", "order id", "order no", "order ref", "order reference", "booking", "booking number",
-        "booking reference", "booking ref", "reference", "subscription", "subscription number", "bestellnummer", "bestellung", "auftrag", "commande", "订单号", "订单"]);
+        "booking reference", "booking ref", "reference", "subscription", "subscription number", "bestellnummer", "bestellnr", "bestellung", "auftrag", "commande", "订单号", "订单"]);
     const BARCODE: Field = ("barcode", &["barcode number", "ticket barcode", "ticket secret", "qr code", "ticket code", "secret", "strichcode", "code-barres", "code", "条码", "条形码", "票码"]);
     const DATE: Field = ("event_date", &["performance date", "show date", "start date", "event start", "vorstellungsdatum", "termin", "date", "datum", "performance", "vorstellung", "演出日期", "场次", "日期"]);
     const TIME: Field = ("event_time", &["performance time", "show time", "start time", "time", "uhrzeit", "beginn", "heure", "演出时间", "时间"]);
     const SECTION: Field = ("section", &["seat zone", "zone", "block", "area", "sector", "bereich", "区域", "分区"]);
     const ROW: Field = ("row", &["seat row", "row name", "row number", "row no", "table", "reihe", "rangée", "fila", "排", "排号"]);
-    const SEAT: Field = ("seat", &["seat number", "seat numbers", "seat no", "seat name", "seats", "platz", "sitz", "siège", "座位", "座位号", "座号"]);
+    const SEAT: Field = ("seat", &["seat number", "seat numbers", "seat no", "seat name", "seats", "platz", "sitz", "siège", "座位", "座位号", "座号", "座"]);
     const QUANTITY: Field = ("quantity", &["qty", "tickets", "number of tickets", "no of tickets", "party size", "count", "anzahl", "karten", "quantité", "数量", "张数", "人数"]);
     const PLUS: Field = ("companions", &["+1", "+", "plus", "plus one", "plus ones", "plus 1", "begleitung", "随行人数"]);
     const TYPE: Field = ("ticket_type", &["price type", "product", "tariff", "tarif", "ticketart", "票种"]);
     const PRICE: Field = ("price", &["price paid", "ticket price", "unit price", "amount", "preis", "betrag", "prix", "票价", "价格", "金额"]);
-    const STATUS: Field = ("status", &["ticket status", "order status", "statut", "状态"]);
+    const STATUS: Field = ("status", &["ticket status", "order status", "attendee status", "statut", "状态"]);
+    const RSVP: Field = ("rsvp", &["rsvp status", "attending", "reply", "response", "status", "zusage", "是否出席", "状态"]);
     const NAME: Field = ("name", &["full name", "customer name", "buyer name", "guest name", "invoice address name", "last name", "surname", "family name", "customer",
         "buyer", "subscriber", "guest", "names", "guests", "nachname", "kunde", "gast", "nom", "姓名", "嘉宾"]);
     const FIRST_NAME: Field = ("first_name", &["given name", "forename", "vorname", "prénom"]);
@@ -38,7 +39,7 @@ pub(crate) fn of(kind: ImportKind) -> &'static [Field] {
 
     match kind {
         ImportKind::HouseSeats => &[SECTION, ROW, SEAT, REASON, DATE, TIME],
-        ImportKind::Guests => &[NAME, FIRST_NAME, EMAIL, PHONE, QUANTITY, PLUS, SECTION, ROW, SEAT, TYPE, DATE, TIME],
+        ImportKind::Guests => &[NAME, FIRST_NAME, EMAIL, PHONE, QUANTITY, PLUS, SECTION, ROW, SEAT, TYPE, DATE, TIME, RSVP],
         ImportKind::PromoCodes => &[CODE],
         ImportKind::Orders => &[ORDER, BARCODE, DATE, TIME, SECTION, ROW, SEAT, QUANTITY, TYPE, PRICE, STATUS, NAME, FIRST_NAME, EMAIL, PHONE, ATTENDEE],
         ImportKind::SeasonTickets => &[ORDER, BARCODE, SECTION, ROW, SEAT, QUANTITY, TYPE, PRICE, STATUS, NAME, FIRST_NAME, EMAIL, PHONE, ATTENDEE],

@@ -25,7 +25,7 @@ mod tests;
 
 pub use self::changes::{Changes, Event, Seller};
 pub use self::file::{File, Performance};
-pub use self::lists::{promo_codes, seat_list};
+pub use self::lists::{promo_codes, refuse_vouchers_of, seat_list};
 pub use self::report::ImportReport;
 pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
 

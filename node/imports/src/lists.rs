@@ -13,8 +13,10 @@ use plan::seat_list::{COLUMNS, Line, draw};
 use sheets::{Options, Row};
 
 use crate::cells;
-use crate::changes::{Changes, Event, PLACES_MAX, Planned, single, taken, too_many, with_seats};
-use crate::file::{File, read_table};
+use crate::changes::{
+    Changes, Event, PLACES_MAX, Planned, label, single, taken, too_many, with_seats,
+};
+use crate::file::{File, Performance, read_table};
 use crate::report::{Fault, ImportCodeTarget, ImportReport};
 use crate::request::SeatListQuery;
 use crate::seats::Named;
@@ -144,14 +146,17 @@ pub(crate) fn house_seats(
     let (events, mut count) = (with_seats(events), 0);
     // The reason and the row of each seat, by event.
     let mut named = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
-    let mut reasons = Vec::new();
+    let (mut reasons, mut whole) = (Vec::new(), Vec::new());
     for (row, event_ids) in file.rows() {
         let mut read = || -> Result<(), Fault> {
             let reason = reason(&row, &mut reasons)?;
             for event_id in event_ids {
                 let seats = match events[event_id].1.find(&row)? {
                     Named::Seats(seats) => seats,
-                    Named::WholeRow(seats) => seats,
+                    Named::WholeRow(seats) => {
+                        whole.push(row.number);
+                        seats
+                    }
                     Named::Standing(_) => {
                         return Err(("section", "standing places cannot be house seats".into()));
                     }
@@ -172,6 +177,11 @@ pub(crate) fn house_seats(
             return report.refuse(too_many());
         }
     }
+    whole.dedup();
+    report.note_rows(
+        "Without a seat number, the whole row of seats is blocked",
+        &whole,
+    );
     for (event_id, mut seats) in named {
         let (
             Event {
@@ -250,6 +260,26 @@ fn reason(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, Fault> {
     }
     reasons.push(purpose.name);
     Ok(reasons.len() - 1)
+}
+
+/// Marks the vouchers that another performance has as errors, because they could be spent in both.
+pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> File {
+    let mut report = std::mem::take(&mut file.report);
+    for (row, _) in file.rows() {
+        if let Ok(code) = cells::code(&row, "code")
+            && sale
+                .voucher(onsale_api::voucher::key_in(sale, code, sale.level()))
+                .is_some()
+        {
+            let why = format!(
+                "the performance {} already has this voucher, so it could be spent twice. Remove the row",
+                label(other)
+            );
+            report.fail(row.number, ("code", why));
+        }
+    }
+    file.report = report;
+    file
 }
 
 pub(crate) fn vouchers(

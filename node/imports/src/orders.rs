@@ -39,6 +39,7 @@ struct Reader<'a> {
     void: Vec<u32>,
     void_but_valid: Vec<u32>,
     unpriced: Vec<u32>,
+    multiplied: Vec<u32>,
     without_barcode: Vec<u32>,
 }
 
@@ -103,6 +104,7 @@ pub(crate) fn read(
         void: Vec::new(),
         void_but_valid: Vec::new(),
         unpriced: Vec::new(),
+        multiplied: Vec::new(),
         without_barcode: Vec::new(),
     };
     for (row, event_ids) in file.rows() {
@@ -129,6 +131,10 @@ pub(crate) fn read(
         "Tickets without a barcode need a new ticket or a name at the door",
         &reader.without_barcode,
     );
+    report.note_rows(
+        "The price counts for each ticket of a row. If it is the total, divide it first",
+        &reader.multiplied,
+    );
     reader.finish(file.query.send_tickets, changes, report);
 }
 
@@ -142,7 +148,7 @@ impl<'a> Reader<'a> {
             (None, Some(companions)) => Some(companions + 1),
             (quantity, _) => quantity,
         };
-        if cells::is_void(row)? || quantity == Some(0) {
+        if cells::is_void(row)? || cells::has_declined(row)? || quantity == Some(0) {
             let sale = &self.events[&event_ids[0]].0.sale;
             let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
             self.void_but_valid.extend(
@@ -195,17 +201,16 @@ impl<'a> Reader<'a> {
                 holder: holder.clone(),
             })));
         }
+        if parts[0].len() > 1 && price.flatten().is_some_and(|price| price > 0) {
+            self.multiplied.push(row.number);
+        }
         cells::line(row, "order")?;
         let reference = cells::code(row, "order")?;
         let identity = match parts[0][0].place {
             _ if is_guest && contact.name.is_empty() => {
                 return Err(("name", "the name is missing".into()));
             }
-            _ if is_guest => format!(
-                "guest {} {}",
-                fold(&contact.name),
-                contact.mail.to_lowercase()
-            ),
+            _ if is_guest => guest_identity(&contact.name, &contact.mail),
             _ if !reference.is_empty() => {
                 format!("order {}", reference.trim_start_matches('0').to_lowercase())
             }
@@ -348,11 +353,16 @@ impl<'a> Reader<'a> {
         let (mut drafts, mut value) = (std::mem::take(&mut self.drafts), 0_i64);
         // Guests without seats must not get those that later rows name.
         drafts.sort_by_key(|draft| matches!(draft.parts[0][0].place, Place::BestIn(_)));
+        let mut similar = Vec::new();
         for draft in drafts {
-            let id = order_id(&changes.seller, &draft);
+            let id = order_id(&changes.seller, draft.event_ids, &draft.identity);
             match self.exists(id, &draft) {
                 Ok(true) => report.existing += draft.parts[0].len(),
                 Ok(false) => {
+                    similar.extend(
+                        self.resembles_earlier(&changes.seller, &draft)
+                            .then_some(draft.row),
+                    );
                     report.added += draft.parts[0].len();
                     value = draft.parts.iter().flatten().fold(value, |sum, ticket| {
                         sum.saturating_add(ticket.imported.price)
@@ -362,9 +372,41 @@ impl<'a> Reader<'a> {
                 Err((row, fault)) => report.fail(row, fault),
             }
         }
+        report.note_rows("Possible duplicates: an earlier import has the same guest without an email address, or the same barcode on another date", &similar);
         if let Some(currency) = self.currency {
             (report.value, report.currency) = (currency.show(value), currency.code);
         }
+    }
+
+    /// Returns whether a new order may be an earlier one that was edited in the file.
+    fn resembles_earlier(&self, seller: &Seller, draft: &Draft<'_>) -> bool {
+        if self.kind == ImportKind::Guests {
+            let id = order_id(
+                seller,
+                draft.event_ids,
+                &guest_identity(&draft.contact.name, ""),
+            );
+            return self.events[&draft.event_ids[0]].0.sale.issued(id) > 0;
+        }
+        let barcode = draft.parts[0][0].imported.barcode;
+        barcode != 0
+            && self.events.values().any(|(Event { sale, .. }, _)| {
+                sale.imported_ticket(barcode)
+                    .is_some_and(|number| sale.ticket(number).is_ok())
+            })
+    }
+
+    /// Returns whether a ticket's barcode is valid for another seat than its row names.
+    fn has_moved(&self, event_id: u64, ticket: &Ticket) -> bool {
+        let Place::Named(seat) = ticket.place else {
+            return false;
+        };
+        let sale = &self.events[&event_id].0.sale;
+        self.seat_rows.contains_key(&(event_id, seat))
+            && sale
+                .imported_ticket(ticket.imported.barcode)
+                .and_then(|number| sale.ticket(number).ok())
+                .is_some_and(|earlier| earlier.place != seat)
     }
 
     /// Returns whether an earlier import has made the order, or the row that contradicts that import.
@@ -391,6 +433,9 @@ impl<'a> Reader<'a> {
                                 "the barcode was imported earlier with another order".into(),
                             ),
                         ));
+                    }
+                    Some(_) if self.has_moved(*event_id, ticket) => {
+                        return Err(differs(ticket.row));
                     }
                     None if exists => return Err(differs(ticket.row)),
                     _ => {}
@@ -488,16 +533,16 @@ fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, Fault> {
     found.map(|at| at as u16).ok_or_else(|| ("ticket_type", format!("the event has no ticket type \"{typed:.40}\". Add it under Prices, or leave this column out")))
 }
 
+fn guest_identity(name: &str, email: &str) -> String {
+    format!("guest {} {}", fold(name), email.to_lowercase())
+}
+
 /// Returns a UUIDv7. A season ticket's does not depend on its events, whose number shrinks as the season goes on.
-fn order_id(seller: &Seller, draft: &Draft<'_>) -> OrderId {
-    let event_id = if let [only] = draft.event_ids {
-        *only
-    } else {
-        0
-    };
+fn order_id(seller: &Seller, event_ids: &[u64], identity: &str) -> OrderId {
+    let event_id = if let [only] = event_ids { *only } else { 0 };
     let hash = seller.master.derive(
         "imported order",
-        format!("{event_id} {}", draft.identity).as_bytes(),
+        format!("{event_id} {identity}").as_bytes(),
     );
     let id = uuid::Builder::from_bytes(std::array::from_fn(|at| hash[at]));
     OrderId(

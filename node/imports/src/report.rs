@@ -12,6 +12,9 @@ use crate::fields::Field;
 const ERRORS_MAX: usize = 1_000;
 const SAMPLE_ROWS: usize = 5;
 const NOTED_ROWS: usize = 8;
+/// Words in the heading of a column that may mark rows as no longer valid.
+const VOID_HEADINGS: &str =
+    "refunded cancelled canceled void voided redeemed used spent storniert eingelost 已退款 已使用";
 
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct ImportReport {
@@ -133,6 +136,25 @@ impl ImportReport {
             report.notes.push(format!(
                 "The file was read as {encoding}. If \"{:.40}\" looks wrong, save it as XLSX.",
                 cell.text
+            ));
+        }
+        for ImportColumn {
+            number, heading, ..
+        } in &report.columns
+        {
+            let words = units::text::words(heading);
+            if VOID_HEADINGS
+                .split(' ')
+                .any(|void| words.iter().any(|word| word == void))
+                && report.fields.iter().all(|field| field.column != *number)
+            {
+                report.notes.push(format!("The column \"{heading}\" is left out. Remove the rows that are no longer valid."));
+            }
+        }
+        if report.sheets.len() > 1 {
+            report.notes.push(format!(
+                "Only the sheet \"{:.40}\" is imported.",
+                report.sheet
             ));
         }
         if report.rows == 0 {

@@ -231,10 +231,15 @@ fn map(row: &[Cell], headings: &Headings) -> Columns {
         .iter()
         .take(COLUMNS_MAX)
         .filter(|cell| cell.text.len() <= HEADING_BYTES_MAX);
-    // A unit may follow in brackets.
+    // A unit may follow in brackets, and `#` beside a word stands for "number".
     let mut cells = Vec::from_iter(short.map(|cell| {
+        let text = fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default());
         (
-            fold(cell.text.split(['(', '[', '（']).next().unwrap_or_default()),
+            if text == "#" {
+                text
+            } else {
+                text.replace('#', "number")
+            },
             cell.column,
         )
     }));

@@ -184,3 +184,39 @@ fn every_wrong_row_is_reported_with_its_cause() {
         assert!(problem.detail.contains(cause), "{}", problem.detail);
     }
 }
+
+#[test]
+fn guests_who_declined_get_no_tickets() {
+    let file = "Name,RSVP\nAda,Yes\nBo,no\nCy,Cancelled\nDi,\nEd,maybe\n";
+    let (report, _) = Theatre::new().check(kind("guests"), file);
+    assert_eq!(
+        (report.added, report.error_count, report.errors[0].row),
+        (2, 1, 6)
+    );
+}
+
+#[test]
+fn costly_assumptions_are_noted() {
+    let theatre = Theatre::new();
+    for (name, file, note) in [
+        (
+            "orders",
+            workbook("", "Seat\nB1"),
+            "Only the sheet \"Sales\"",
+        ),
+        (
+            "orders",
+            "Order #,Row #,Seat #,Amount\n1,B,1-3,96\n".into(),
+            "for each ticket",
+        ),
+        (
+            "vouchers",
+            "Code,Value,Redeemed on\nGIFT-0001,5,May\n".into(),
+            "\"Redeemed on\" is left out",
+        ),
+        ("house-seats", "Row,From,To\nB,1,4\n".into(), "whole row"),
+    ] {
+        let (report, _) = theatre.check(kind(name), file);
+        assert!(report.notes.concat().contains(note), "{report:?}");
+    }
+}

@@ -193,3 +193,49 @@ async fn file_that_was_tried_in_test_mode_imports_again() {
     );
     assert_eq!(theatre.taken(), [[2, 0, 0]; 3]);
 }
+
+#[tokio::test]
+async fn rows_edited_since_their_import_are_reported() {
+    let theatre = Theatre::new();
+    theatre.import(kind("orders"), ORDERS).await.unwrap();
+    theatre.import(kind("guests"), "Name\nBo\n").await.unwrap();
+    let (report, _) = theatre.check(kind("orders"), ORDERS.replace("B,1", "B,9"));
+    assert_eq!(Vec::from_iter(report.errors.iter().map(|it| it.row)), [3]);
+    for (name, file) in [
+        ("guests", "Name,Email\nBo,bo@example.org\n"),
+        (
+            "orders",
+            "Order,Barcode,Seat,Date\nK7,9001,B1,2027-03-01\nK7,9002,B2,2027-03-02\n",
+        ),
+    ] {
+        let (report, _) = theatre.check(kind(name), file);
+        assert!(
+            report.notes.concat().contains("Possible duplicates"),
+            "{report:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn voucher_of_another_performance_is_refused() {
+    let theatre = Theatre::new();
+    theatre
+        .import(kind("vouchers"), "Code,Balance\nGIFT-0001,5\n")
+        .await
+        .unwrap();
+    let [first, second] = [1, 2].map(|event_id| Performance {
+        event_id,
+        name: "Hamlet".into(),
+        starts_at: None,
+    });
+    let file = File::read(
+        b"Code,Balance\nGIFT-0002,5\ngift 0001,5\n",
+        serde_json::from_value(kind("vouchers")).unwrap(),
+        2,
+        vec![second],
+        &Zone::find("Europe/Berlin").unwrap(),
+        START_MS,
+    );
+    let report = refuse_vouchers_of(file.unwrap(), &first, &theatre.sale(0)).report;
+    assert_eq!(Vec::from_iter(report.errors.iter().map(|it| it.row)), [3]);
+}
