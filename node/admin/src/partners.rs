@@ -327,7 +327,7 @@ impl Admin {
             let (history, map) = (self.key_history().await?, self.parts.cluster.map());
             let created: Vec<&ApiKey> = (creators.iter().flat_map(|id| history.descendants(id)))
                 .filter_map(|id| map.keys.get(id))
-                .filter(|key| by.knows(organiser_of(key)) && by.role.may_manage(roles_of(key)))
+                .filter(|key| by.knows(organiser_of(key)) && self.may_remove(by, key))
                 .collect();
             if created.is_empty() {
                 return outcome;
@@ -344,9 +344,15 @@ impl Admin {
         if by.organiser.is_some() {
             // A key that this node has not heard of yet may be anybody's.
             let unknown = || map_failed(MapFailure::Rejected(MapRejection::UnknownKey));
-            let role = roles_of(key.ok_or_else(unknown)?);
+            let key = key.ok_or_else(unknown)?;
+            let role = roles_of(key);
             if !by.role.may_manage(role) {
                 let why = format!("only an operator can revoke a key with the role {role}");
+                return Err(Problem::new(Reason::Forbidden, why).into());
+            }
+            if !self.may_remove(by, key) {
+                let why =
+                    "this member has more or longer access than you can give. Ask an operator";
                 return Err(Problem::new(Reason::Forbidden, why).into());
             }
         }

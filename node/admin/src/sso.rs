@@ -218,7 +218,7 @@ impl Admin {
         });
         let key = key.ok_or_else(|| {
             refused(format!(
-                "the address {name} is not in the team. Ask for an invitation"
+                "the address {name} is not in the team, or its role cannot use this provider. Use your password, or ask for an invitation"
             ))
         })?;
         match self.member_view(key, None).status {

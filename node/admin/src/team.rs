@@ -252,6 +252,14 @@ impl Admin {
             && member(key).is_some_and(|access| self.must_not_outlive(by, access.until_ms).is_ok())
     }
 
+    /// Temporary staff must not lock out the members who stay.
+    pub(crate) fn may_remove(&self, by: &Operator, key: &ApiKey) -> bool {
+        by.role.may_manage(roles_of(key))
+            && (by.organiser.is_none()
+                || member(key)
+                    .is_none_or(|access| self.must_not_outlive(by, access.until_ms).is_ok()))
+    }
+
     fn managed(&self, by: &Operator, key_id: &str) -> Result<ApiKey, Problem> {
         let map = self.parts.cluster.map();
         let key = match &by.organiser {
@@ -378,7 +386,7 @@ impl Admin {
             },
             until: (access.until_ms != 0).then(|| moment_text(access.until_ms)),
             can_edit: by.is_some_and(|by| self.may_edit(by, key)),
-            can_remove: by.is_some_and(|by| by.role.may_manage(roles_of(key))),
+            can_remove: by.is_some_and(|by| self.may_remove(by, key)),
             name: access.holder,
             organiser: access.organiser,
         }

@@ -25,7 +25,7 @@ let turn = Promise.resolve();
 async function call(path, body) {
   const response = await fetch(`v1/events${path}`, {
     method: body ? "POST" : "GET",
-    headers: { authorization: `Bearer ${setting("key")}` },
+    headers: setting("key") ? { authorization: `Bearer ${setting("key")}` } : { "x-onsale-console": "1" },
     body: body && JSON.stringify(body),
     signal: AbortSignal.timeout(5000),
   });
@@ -122,6 +122,14 @@ async function listEvents() {
   }
 }
 
+/** A team member who is signed in to the console needs no key. */
+async function useSession() {
+  const session = await fetch("v1/session").then((response) => response.json()).catch(() => ({}));
+  if (!session.rights?.includes("tickets:check") || setting("key")) return;
+  Object.assign(element("key"), { required: false, placeholder: t("scanner.session") });
+  await listEvents();
+}
+
 document.documentElement.lang = language;
 for (const [attribute, property] of [["data-text", "textContent"], ["data-label", "ariaLabel"], ["data-hint", "placeholder"]]) {
   for (const part of document.querySelectorAll(`[${attribute}]`)) Reflect.set(part, property, t(part.getAttribute(attribute) ?? ""));
@@ -129,6 +137,7 @@ for (const [attribute, property] of [["data-text", "textContent"], ["data-label"
 for (const id of SETTINGS) element(id).value = sessionStorage.getItem(`gate-${id}`) ?? "";
 element("key").addEventListener("change", listEvents);
 if (setting("key")) listEvents();
+else useSession();
 
 element("setup").addEventListener("submit", async (submitted) => {
   submitted.preventDefault();

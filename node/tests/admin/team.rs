@@ -190,6 +190,9 @@ fn organiser_cannot_gain_more_access_through_the_team() {
             .status
     };
 
+    let removal = house.ask(&temporary, "DELETE", "/v1/keys/owner@opera.example", "");
+    assert_eq!(removal.status, 403, "the owner's access lasts longer");
+
     let link = invite(&house, &owner, "eve@opera.example", &["scanner"]);
     for role in ["operator", "auditor", "sre"] {
         assert_eq!(

@@ -80,6 +80,16 @@ test("without a mail server, an organiser passes on a link, and later changes an
   await kim.getByText("Your session has ended").waitFor();
 });
 
+test("the scanner page accepts the console's session in place of a key", async (t) => {
+  const [page, id] = [await tab(t), await rig.node.theatre("Tosca")];
+  await page.goto(`${rig.node.url}/gate`);
+  await page.locator("#event").selectOption(String(id));
+  await fillIn(page, { "Gate name": "north" }, "Start scanning");
+  await page.locator("#text").fill("not a ticket");
+  await page.keyboard.press("Enter");
+  await page.locator("#verdict.no").waitFor();
+});
+
 test("an operator starts a new organiser's team, resets a password, and promotes a member", async (t) => {
   const [page, member] = [await tab(t), await tab(t, { key: null })];
   const [dialog, link] = [page.getByRole("dialog"), page.locator(".team-link code")];
