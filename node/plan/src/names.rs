@@ -78,6 +78,12 @@ pub fn named(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
     });
     let parts =
         rows.flat_map(|(row, asked)| one_way(asked).into_iter().map(move |part| (row, part)));
+    // Seats 1, 2 and 4 must not read as 1-4 if the row has a seat 3.
+    let parts = parts.flat_map(|(row, part)| {
+        let is_complete = numbered_between(row, part).len() <= part.len();
+        part.chunk_by(move |a, b| is_complete || parity(a) == parity(b))
+            .map(move |part| (row, part))
+    });
     let names = parts.filter_map(|(row, part)| {
         Some(Named {
             section: &section.name,
@@ -90,9 +96,57 @@ pub fn named(map: &SeatMap, seats: Numbered) -> Vec<Named<'_>> {
     names.collect()
 }
 
+fn number_of(seat: &Seat) -> Option<u64> {
+    seat.number.trim().parse().ok()
+}
+
+fn parity(seat: &Seat) -> Option<u64> {
+    number_of(seat).map(|number| number % 2)
+}
+
+/// If a part skips numbers and has an odd and an even end, returns the positions of all numbers from end to end.
+fn numbered_between(row: &Row, part: &[Seat]) -> Vec<u32> {
+    let ends = [part.first(), part.last()].map(|seat| seat.and_then(number_of));
+    let range = match ends {
+        [Some(a), Some(b)] if a % 2 != b % 2 && a.abs_diff(b) >= part.len() as u64 => {
+            a.min(b)..=a.max(b)
+        }
+        _ => return Vec::new(),
+    };
+    (0..)
+        .zip(&row.seats)
+        .filter(|(_, seat)| number_of(seat).is_some_and(|number| range.contains(&number)))
+        .map(|(at, _)| at)
+        .collect()
+}
+
+/// Returns the seats that a range from [`numbered`] includes by number but not by position: 3 for `1-4` in the row
+/// `3 1 2 4`.
+pub fn rest_of_range(map: &SeatMap, seats: Numbered) -> Vec<u32> {
+    let span = seats.first..seats.first.saturating_add(seats.count);
+    let section = map.sections.get(usize::from(seats.section));
+    let found = section
+        .into_iter()
+        .flat_map(rows)
+        .find_map(|(before, row)| {
+            let from = span.start.checked_sub(before)? as usize;
+            let part = row.seats.get(from..from + span.len())?;
+            Some(
+                numbered_between(row, part)
+                    .into_iter()
+                    .map(move |at| before + at),
+            )
+        });
+    found
+        .into_iter()
+        .flatten()
+        .filter(|seat| !span.contains(seat))
+        .collect()
+}
+
 /// Parts of a row in which numbers only rise or only fall.
 fn one_way(seats: &[Seat]) -> Vec<&[Seat]> {
-    let number = |at: usize| seats.get(at)?.number.trim().parse::<u64>().ok();
+    let number = |at: usize| number_of(seats.get(at)?);
     let (mut parts, mut first, mut way) = (Vec::new(), 0, Ordering::Equal);
     for at in 1..seats.len() {
         let next = match (number(at - 1), number(at)) {
@@ -248,8 +302,13 @@ fn plain(name: &str) -> String {
 
 fn unknown(map: &SeatMap, name: &str, asked: &str) -> NameFault {
     let mut sections = map.sections.iter();
-    let section =
-        sections.find_map(|section| Some((section, behind(asked, &plain(&section.name))?)));
+    let section = sections.find_map(|section| {
+        let name = plain(&section.name);
+        Some((
+            section,
+            behind(asked, &name).or((asked == name).then_some(""))?,
+        ))
+    });
     let (what, names): (_, Vec<&str>) = match section {
         None => (
             "section",
@@ -403,6 +462,24 @@ mod tests {
     }
 
     #[test]
+    fn range_from_odd_to_even_includes_both_sides() {
+        let mut map = hall();
+        map.sections[0].rows[1] = row("B", &["5", "3", "1", "2", "4", "6"]);
+        let seats = |name| numbered(&map, name).unwrap();
+        assert_eq!(rest_of_range(&map, seats("Stalls/B/1-4")), [4]);
+        for name in ["Stalls/B/1-5", "Stalls/B/1-2", "Stalls/B", "Stalls/A/1-2"] {
+            assert!(rest_of_range(&map, seats(name)).is_empty(), "{name}");
+        }
+        let names = named(&map, seats("Stalls/B/1-4"));
+        assert!(
+            names
+                .iter()
+                .map(Named::to_string)
+                .eq(["Stalls/B/1", "Stalls/B/2-4"])
+        );
+    }
+
+    #[test]
     fn a_plan_of_one_section_needs_no_name_for_it() {
         let mut map = hall();
         map.sections.truncate(1);
@@ -420,6 +497,7 @@ mod tests {
             ("Stalls/A/4", &["seat", "1, 2, 3"]),
             ("Stalls/A/1-4", &["seat"]),
             ("Standing/1", &["standing places"]),
+            ("Standing", &["standing places"]),
             ("Box//2", &["more than once", "SECTION:SEAT"]),
         ] {
             let said = numbered(&map, name).expect_err(name).to_string();

@@ -13,16 +13,17 @@ use crate::{Options, PlanFault, normalise};
 
 /// The key of each column, and other headings that mean it.
 #[rustfmt::skip] // A table.
-pub const COLUMNS: [(&str, &[&str]); 9] = [
+pub const COLUMNS: [(&str, &[&str]); 10] = [
     ("section", &["section name", "zone", "block", "area", "sector", "bereich", "区域", "分区"]),
     ("row", &["row name", "row number", "row no", "row label", "table", "reihe", "rangée", "fila", "排", "排号"]),
-    ("seat", &["seats", "seat number", "seat numbers", "seat no", "number", "platz", "sitz", "siège", "座位", "座位号", "座号"]),
-    ("category", &["price band", "band", "price category", "price level", "price zone", "kategorie", "票档"]),
+    ("seat", &["seats", "seat number", "seat numbers", "seat no", "number", "first seat", "from seat", "seat from", "platz", "sitz", "siège", "座位", "座位号", "座号"]),
+    ("category", &["price band", "band", "price category", "price level", "price zone", "kategorie", "preisgruppe", "preiskategorie", "票档"]),
     ("kind", &["seat type", "attributes", "wheelchair", "accessible", "accessibility", "座位类型"]),
     ("places", &["capacity", "standing", "standing places", "容量"]),
     ("x", &["x position", "pos x"]),
     ("y", &["y position", "pos y"]),
     ("id", &["seat id", "seat guid", "guid"]),
+    ("last_seat", &["last seat", "to seat", "seat to"]),
 ];
 
 const SECTIONS_MAX: usize = 5_000;
@@ -33,7 +34,7 @@ const ERRORS_SHOWN: usize = 10;
 #[derive(Clone, Debug, Default)]
 pub struct Line {
     pub number: u32,
-    pub cells: [String; 9],
+    pub cells: [String; 10],
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

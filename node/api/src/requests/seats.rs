@@ -95,6 +95,7 @@ impl SeatList {
 
     /// Finds what is given by name in the event's plan.
     pub fn into_domain(mut self, map: &SeatMap) -> Result<Vec<SeatRef>, Problem> {
+        let mut rest = std::collections::BTreeSet::new();
         for name in &self.names {
             let named = plan::names::numbered(map, name);
             let named = named.map_err(|fault| Problem::bad_request(format!("names: {fault}")))?;
@@ -103,6 +104,8 @@ impl SeatList {
                 seat: named.first,
                 count: named.count,
             });
+            let (section, more) = (named.section, plan::names::rest_of_range(map, named));
+            rest.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
         }
         self.check()?;
         let mut seats = Vec::new();
@@ -110,6 +113,11 @@ impl SeatList {
             let (section, end) = (span.section, span.end().unwrap_or(span.seat));
             seats.extend((span.seat..end).map(|seat| SeatRef { section, seat }));
         }
+        // The request may also list the other side of an odd and even row.
+        for seat in &seats {
+            rest.remove(seat);
+        }
+        seats.extend(rest);
         Ok(seats)
     }
 }

@@ -6,11 +6,13 @@ use crate::model::Point;
 
 /// Positions in `COLUMNS`.
 pub const SECTION: usize = 0;
+const ROW: usize = 1;
 pub const SEAT: usize = 2;
 const KIND: usize = 4;
 const PLACES: usize = 5;
 pub const X: usize = 6;
 pub const ID: usize = 8;
+const LAST_SEAT: usize = 9;
 
 /// Two names must fit the text of a standing area.
 const CHARS_MAX: usize = 80;
@@ -46,7 +48,18 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
             format!("a cell can have at most {CHARS_MAX} characters, and no control characters"),
         ));
     }
-    let [section, mut row, mut seat, category, kind, places, x, y, id] = line
+    let [
+        section,
+        mut row,
+        mut seat,
+        category,
+        kind,
+        places,
+        x,
+        y,
+        id,
+        last,
+    ] = line
         .cells
         .each_ref()
         .map(|cell| Vec::from_iter(cell.split_whitespace()).join(" "));
@@ -82,6 +95,23 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
             ..entry
         });
     }
+    if !last.is_empty() && last != seat {
+        seat = format!("{seat}-{last}");
+    }
+    if is_date(&seat) {
+        return Err((
+            SEAT,
+            format!(
+                "{seat:?} looks like a date: format the column as text, and enter the seats again"
+            ),
+        ));
+    }
+    if matches!(row.as_bytes(), [b'A'..=b'Z', b'-', b'A'..=b'Z']) && seat.contains(['-', '–']) {
+        return Err((
+            ROW,
+            "a line can have only one row: give each row its own line".into(),
+        ));
+    }
     if !row.is_empty() {
         above.1.clone_from(&row);
     } else if !above.1.is_empty() {
@@ -91,7 +121,7 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
         row = seat[..at].trim_end_matches([' ', '-', '/']).into();
         seat = seat.replace(&seat[..at], "");
     }
-    let (seats, position) = (numbers(&seat)?, position(&x, &y)?);
+    let (seats, position) = (numbers(&seat, &row)?, position(&x, &y)?);
     if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
         return Err((
             SEAT,
@@ -112,7 +142,7 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
 pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     let (mut lines, mut rows) = (lines.to_vec(), 0);
     for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
-        let is_bare = cells[X].is_empty() && cells[ID].is_empty();
+        let is_bare = cells[X].is_empty() && cells[ID].is_empty() && cells[LAST_SEAT].is_empty();
         let count = cells[SEAT]
             .parse::<u32>()
             .ok()
@@ -134,29 +164,64 @@ fn capacity(text: &str) -> Option<u32> {
         .filter(|places| is_grouped && *places > 0)
 }
 
-/// Expands `1-4, 7`. Anything else is one seat's label.
-fn numbers(text: &str) -> Result<Vec<String>, Fault> {
-    let mut seats = Vec::new();
+/// Spreadsheets turn `1-12` into a date such as `01-Dec` or `2030-12-01`.
+fn is_date(text: &str) -> bool {
+    const MONTHS: &str = "jan feb mar mrz apr may mai jun jul aug sep oct okt nov dec dez";
+    let parts = Vec::from_iter(text.split(['-', '/', '.']).map(str::trim));
+    let is_month = |part: &&str| {
+        MONTHS
+            .split(' ')
+            .any(|month| part.eq_ignore_ascii_case(month))
+    };
+    let is_year = |part: &&str| matches!(part.parse::<u32>(), Ok(1900..2200));
+    match parts.len() {
+        2 => parts.iter().any(is_month),
+        3 => parts.iter().any(is_year),
+        _ => text.contains('月') && text.ends_with('日'),
+    }
+}
+
+/// Expands `1-4, 7`, `1-7 odd`, and `C1-C4` in row C. Anything else is one seat's label.
+fn numbers(text: &str, row: &str) -> Result<Vec<String>, Fault> {
+    let (mut seats, row) = (Vec::new(), row.to_lowercase());
+    let number = |end: &str| {
+        let end = end.trim();
+        end.parse::<u32>()
+            .ok()
+            .or_else(|| end.strip_prefix(&row)?.parse().ok())
+    };
     for part in text
         .split([',', ';', '，', '、'])
         .map(str::trim)
         .filter(|part| !part.is_empty())
     {
-        let ends = part
+        let lower = part.to_lowercase().replace(['(', ')'], "");
+        let (range, skipped) = [("odd", 0), ("even", 1)]
+            .into_iter()
+            .find_map(|(word, skipped)| Some((lower.strip_suffix(word)?, Some(skipped))))
+            .unwrap_or((lower.as_str(), None));
+        let ends = range
             .split_once(['-', '–', '~'])
-            .or_else(|| part.split_once(" to "));
-        match ends.map(|(first, last)| (first.trim().parse::<u32>(), last.trim().parse::<u32>())) {
-            Some((Ok(first), Ok(last))) if first.abs_diff(last) >= RANGE_MAX => {
-                return Err((SEAT, format!("a range can have at most {RANGE_MAX} seats")));
-            }
-            Some((Ok(first), Ok(last))) if first <= last => {
-                seats.extend((first..=last).map(|it| it.to_string()))
-            }
-            Some((Ok(first), Ok(last))) => {
-                seats.extend((last..=first).rev().map(|it| it.to_string()))
-            }
-            _ => seats.push(part.to_owned()),
+            .or_else(|| range.split_once(" to "));
+        let Some((first, last)) = ends.and_then(|(first, last)| number(first).zip(number(last)))
+        else {
+            seats.push(part.to_owned());
+            continue;
+        };
+        if first.abs_diff(last) >= RANGE_MAX {
+            return Err((SEAT, format!("a range can have at most {RANGE_MAX} seats")));
         }
+        let all = (0..=first.abs_diff(last)).map(|at| {
+            if first <= last {
+                first + at
+            } else {
+                first - at
+            }
+        });
+        seats.extend(
+            all.filter(|it| first == last || Some(it % 2) != skipped)
+                .map(|it| it.to_string()),
+        );
     }
     Ok(seats)
 }

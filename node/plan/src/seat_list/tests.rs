@@ -97,3 +97,23 @@ fn errors_name_every_line() {
     let huge = format!("row,seat\n{}", "A,1-1000\n".repeat(201));
     assert!(read(huge).unwrap_err().contains("200000 seats"));
 }
+
+#[test]
+fn range_never_becomes_a_single_seat() {
+    assert_eq!(
+        rows("row,seat\nC,C1-C3\nD,1-5 odd\nE,6-1 (Even)\n"),
+        ["C: 1 2 3|", "D: 1 3 5|", "E: 6 4 2|"]
+    );
+    assert_eq!(
+        rows("Row,First seat,Last seat\nA,2,4\nB,3,3\n"),
+        ["A: 2 3 4|", "B: 3|"]
+    );
+    for (line, why) in [
+        ("A,01-Dec", "a date"),
+        ("A,2030-12-01", "a date"),
+        ("A-C,1-4", "one row"),
+    ] {
+        let error = read(format!("row,seat\n{line}\n")).unwrap_err();
+        assert!(error.contains(why), "{error}");
+    }
+}
