@@ -80,6 +80,8 @@ pub struct Remarks {
     pub note: String,
     /// What blocked seats are kept for, sorted by name. Of a frozen sale none is told.
     pub purposes: Vec<Purpose>,
+    /// Like `purposes`, with the house seats that are held or sold.
+    pub including_sold: Vec<Purpose>,
     /// All blocked seats, those without a purpose included.
     pub blocked: u32,
     pub is_cancelled: bool,
@@ -167,6 +169,7 @@ impl Remarks {
         Remarks {
             note: sale.note().to_owned(),
             purposes: sale.blocked_by_purpose(),
+            including_sold: sale.purposes().to_vec(),
             blocked: sale.counts().blocked,
             is_cancelled: sale.desk().fate == EventStatus::Cancelled,
             has_waiting_room: sale.room().is_some(),

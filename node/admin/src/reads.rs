@@ -151,6 +151,8 @@ impl Admin {
         let remarks = self.replica(event_id)?.remarks().await;
         let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
         let map = self.read_layout(event_id).await?.map;
+        let any_sold = remarks.including_sold != remarks.purposes;
+        let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
         let purposes = remarks.purposes.into_iter();
         let purposes: Vec<responses::Kept> = purposes.map(|purpose| kept(purpose, &map)).collect();
         let named: u64 = purposes.iter().map(|kept| kept.seats).sum();
@@ -160,6 +162,7 @@ impl Admin {
             seats,
             without_purpose: seats.saturating_sub(named),
             purposes,
+            including_sold: including_sold.map(|purpose| kept(purpose, &map)).collect(),
         })
     }
 

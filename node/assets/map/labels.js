@@ -121,7 +121,7 @@ export class Labels {
         continue;
       }
       const parts = [hall.sections[anchor.section].name, noteOf(anchor.section)].filter(Boolean);
-      const lines = this.isAbove && anchor.size > 60 ? [parts.join(" · ")] : parts;
+      const lines = this.isAbove && (anchor.size > 60 || anchor.length * view.scale > size * 8) ? [parts.join(" · ")] : parts;
       pen.font = font(size);
       const width = Math.min(canvas.width, Math.max(0, ...lines.map((line) => pen.measureText(line).width)) + size * 0.8);
       const height = size * (lines.length * 1.2 + 0.3);
@@ -131,7 +131,10 @@ export class Labels {
         const { stage } = hall;
         const coversStage = stage && (pen.isPointInPath(this.painter.path(stage.outline), x, y - offset - height / 2)
           || Math.hypot(stage.x * view.scale + view.x - x, stage.y * view.scale + view.y - y + offset) < height * 2);
-        y = coversStage ? anchor.bottom * view.scale + view.y + offset : y - offset;
+        // Just above another section, it would read as that one's name.
+        const isTaken = this.anchors.some((other) => other.y > anchor.bottom
+          && (other.y - anchor.bottom) * view.scale < offset * 2 + height && Math.abs(other.x - anchor.x) * view.scale < width);
+        y = (coversStage || y < offset + height / 2) && !isTaken ? anchor.bottom * view.scale + view.y + offset : y - offset;
       }
       if (placed.some(([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap)) continue;
       placed.push([x, y, width, height]);

@@ -67,10 +67,10 @@ export const sampleButton = (label, look) => action(label, sample, look);
 /** Blocks in a copy what is blocked in its original, with the purposes. @param {string} from @param {Step} step */
 async function blockAlike(from, step) {
   /** @type {[Api["Blocked"], Api["Layout"], Api["Seats"]]} */
-  const [{ purposes }, layout, snapshot] = await Promise.all([get(`${from}/blocked`), get(`${from}/layout?form=positions`), get(`${from}/seats`)]);
+  const [{ purposes, including_sold }, layout, snapshot] = await Promise.all([get(`${from}/blocked`), get(`${from}/layout?form=positions`), get(`${from}/seats`)]);
   const hall = new Hall(layout);
   hall.take(snapshot);
-  for (const { purpose, spans } of purposes) {
+  for (const { purpose, spans } of including_sold ?? purposes) {
     await step("POST", "/block", { purpose, seats: spans });
     for (const { section, seat, count } of spans) hall.state.fill(0, hall.first[section] + seat, hall.first[section] + seat + count);
   }

@@ -101,6 +101,17 @@ function list({ reasons, painter }, actions, around) {
   return element;
 }
 
+/** Splits a list such as `Stalls/A/1, 3; Circle, Row B, Seats 1–4` into the API's names. @param {string} text */
+function seatNames(text) {
+  let row = "";
+  const slashed = text.replace(/(?<=[^/\s,])[,\s]+row\s+([^\s,;/]+)(?:[,\s]+seats?\s+|(?=\s*(?:[,;]|$)))/gi, "/$1/");
+  return slashed.split(/[,，;；、]/).map((name) => name.trim().replace(/\/$/, "")).filter(Boolean).map((name) => {
+    if (/^[\d\s–-]+$/.test(name)) return row + name;
+    row = name.slice(0, name.lastIndexOf("/") + 1);
+    return name;
+  });
+}
+
 /** The panel on an event's overview. @param {Page} page @param {SeatMap} map */
 export function houseSeats(page, map) {
   const mayManage = page.may("events:manage");
@@ -110,7 +121,7 @@ export function houseSeats(page, map) {
     return mayManage && Object.assign(button(t("house.release"), onclick, "small"), { ariaLabel: `${t("house.release")} ${purpose}` });
   }
   const byName = () => askFor(page, map, t("block.named"), [input(t("house.seats"), "names", { required: true }, t("block.named.hint")), reasonField(map)], "block",
-    ({ names, purpose }) => ({ names: names.split(/[,，;]/).filter((name) => name.trim()), purpose: purpose.trim() }));
+    ({ names, purpose }) => ({ names: seatNames(names), purpose: purpose.trim() }));
   const fromFile = async () => (await import("./imports/dialog.js")).importDialog(page, "house-seats");
   return panel({ title: t("house.title"), icon: "lock", hint: t("house.hint") },
     list(map, release, (rows) => rows ?? quiet(t("house.none"))),

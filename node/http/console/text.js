@@ -34,7 +34,7 @@ export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
 
 /** Spells out a seat such as `Stalls/6/18`. Any other label, such as that of a standing area, is unchanged. @param {string} label */
 export function seatName(label) {
-  const [, section, row, seat] = /^([^/]+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
+  const [, section, row, seat] = /^((?:[^/]|(?<= )\/(?= ))+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
   return seat ? t("map.seat", { section, row, seat }) : label;
 }
 

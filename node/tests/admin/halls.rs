@@ -109,6 +109,10 @@ fn only_the_venues_box_office_sells_house_seats_and_copies_keep_them() {
         house.done("GET", &path("/blocked"), "")["purposes"],
         json!([])
     );
+    assert_eq!(
+        house.done("GET", &path("/blocked"), "")["including_sold"],
+        kept
+    );
 
     house.done("POST", &path("/series"), r#"{"every": "day", "count": 2}"#);
     let all = house.done("GET", "/v1/events", "")["events"].take();

@@ -9,7 +9,7 @@ import { fromPlan } from "../../http/console/hall/from-plan.js";
 import { distance } from "../../http/console/hall/geometry.js";
 import { handlesOf } from "../../http/console/hall/handles.js";
 import { layoutOf } from "../../http/console/hall/layout.js";
-import { extendRow, mark, paint, removeBand, shift, splitRows, toggleAisle, toggleWheelchair } from "../../http/console/hall/marks.js";
+import { extendRow, mark, paint, removeBand, shift, splitRows, toggleAisle, toggleWheelchair, withRowLength } from "../../http/console/hall/marks.js";
 import { NUMBERINGS, rowLabel, rowPosition } from "../../http/console/hall/numbering.js";
 import { review, totals } from "../../http/console/hall/review.js";
 import { State } from "../../http/console/hall/state.js";
@@ -211,4 +211,13 @@ test("one gesture is one step to undo, and the selection follows", () => {
   state.redo();
   move("first");
   assert.deepEqual([state.items[0].x, state.past.length, state.future.length], [30, 2, 0]);
+});
+
+test("a block with symmetrical aisles grows and shrinks in the middle", () => {
+  const block = rows({ seats: 7, aisles: [2, 5], marks: { 0: { 3: { band: 2 }, 5: { type: "companion" }, 6: { type: "wheelchair" } } } });
+  assert.equal(spelled(hall(withRowLength(block, 9))), "A: 1 2 | 3 4 5 6 7 | 8c 9w");
+  assert.equal(seats(hall(withRowLength(block, 9))).map(({ band }) => band).join(""), "111222111");
+  assert.equal(spelled(hall(withRowLength(block, 6))), "A: 1 2 | 3 4 | 5c 6w");
+  assert.equal(spelled(hall(withRowLength(rows({ aisles: [3] }), 8))), "A: 1 2 3 4 | 5 6 7 8");
+  assert.equal(spelled(hall(withRowLength(rows({ aisles: [1] }), 4))), "A: 1 | 2 3 4");
 });

@@ -72,7 +72,7 @@ test("an organiser keeps seats in a whole series, and releases them for one nigh
   const { tickets } = await rig.node.sell(ids[1], 1);
   assert.match(tickets[0].place, /^Stalls\/A\/1[23]$/, "the best seat is front and centre");
   await press(page, "Block seats by name");
-  await page.getByRole("dialog").getByLabel(/^Seats/).fill("stalls/a/12-13");
+  await page.getByRole("dialog").getByLabel(/^Seats/).fill("stalls, Row a, Seats 12, 13");
   await page.getByLabel("Reason").fill("Director");
   await press(page.getByRole("dialog"), "Block seats by name");
   await page.getByRole("dialog", { name: "Some performances were not changed" }).getByText(/Row A, Seat 1[23]/).waitFor();

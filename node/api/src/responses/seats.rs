@@ -15,6 +15,9 @@ pub struct Blocked {
     pub without_purpose: u64,
     /// The blocked seats for each reason, sorted by reason.
     pub purposes: Vec<Kept>,
+    /// Like `purposes`, with the house seats that are held or sold. Omitted if none is.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub including_sold: Vec<Kept>,
 }
 
 /// Seats that are blocked for one reason.

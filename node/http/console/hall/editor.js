@@ -140,7 +140,8 @@ export function editor(page, hall, { base, isRestored }) {
     undo.ariaDisabled = String(!state.past.length);
     redo.ariaDisabled = String(!state.future.length);
     organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
-    Object.assign(use, { href: `#/new?hall=${saving.hall.id}`, hidden: !saving.isSaved || Boolean(page.params.then) });
+    const { seats, standing } = totals(state.drawing.items);
+    Object.assign(use, { href: `#/new?hall=${saving.hall.id}`, hidden: !saving.isSaved || !(seats + standing) || Boolean(page.params.then) });
     if (saving.isSaved) fill(notice);
   });
   state.addEventListener("change", () => fields.refresh());

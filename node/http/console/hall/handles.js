@@ -5,6 +5,7 @@ import { pivotOf, turned } from "./arrange.js";
 import { REACH_MAX, ROWS_MAX, ROW_SEATS_MAX, isBlock } from "./drawing.js";
 import { DEGREE, SQUARE, centreOf, clamp, facing, outlineOf, placing, rounded, toLocal } from "./geometry.js";
 import { frontLength, layoutOf } from "./layout.js";
+import { withRowLength } from "./marks.js";
 
 export const CURVE_MAX = 330;
 
@@ -16,7 +17,7 @@ function rowHandles(block, margin) {
   /** @param {Point} to */
   function resize(to) {
     const seats = clamp(block.seats + Math.round((to.x - right) / block.seatGap), 1, ROW_SEATS_MAX);
-    const next = { ...block, seats, rows: clamp(block.rows + Math.round((to.y - bottom) / block.rowGap), 1, ROWS_MAX) };
+    const next = { ...withRowLength(block, seats), rows: clamp(block.rows + Math.round((to.y - bottom) / block.rowGap), 1, ROWS_MAX) };
     // The left edge stays where it is.
     return { ...next, ...placing(block)({ x: (frontLength(next) - frontLength(block)) / 2, y: 0 }) };
   }

@@ -12,7 +12,7 @@ import { group, pair } from "./fields.js";
 import { outlineOf } from "./geometry.js";
 import { CURVE_MAX } from "./handles.js";
 import { layoutOf } from "./layout.js";
-import { paintItems } from "./marks.js";
+import { paintItems, withRowLength } from "./marks.js";
 import { LETTERINGS, NUMBERINGS, rowLabel, rowPosition } from "./numbering.js";
 import { totals } from "./review.js";
 import { append, deleteSelection } from "./tools.js";
@@ -22,6 +22,21 @@ const property = (state, name) => ({
   get: () => Reflect.get(state.items[0], name),
   set: (value, gesture) => state.edit(replace(state.drawing, state.items.map((item) => ({ ...item, [name]: value }))), gesture),
 });
+
+/** Each keystroke starts from the same blocks, so that the 2 of 26 loses nothing. @param {State} state @returns {Binding<number>} */
+function rowLength(state) {
+  let blocks = state.items;
+  /** @type {unknown} */
+  let result;
+  return {
+    get: property(state, "seats").get,
+    set(seats, gesture) {
+      if (state.drawing !== result) blocks = state.items;
+      state.edit(replace(state.drawing, blocks.map((block) => withRowLength(/** @type {Rows} */ (block), seats))), gesture);
+      result = state.drawing;
+    },
+  };
+}
 
 /** @param {string} prefix @param {string[]} values */
 const options = (prefix, values) => values.map((value) => [value, t(value ? `hall.${prefix}.${value}` : "hall.imported")]);
@@ -50,7 +65,7 @@ function aisleField(state, fields, name, count) {
 
 /** @param {State} state @param {Fields} fields */
 const gridFields = (state, fields) => [
-  pair(fields.number(t("hall.rows"), property(state, "rows"), 1, ROWS_MAX), fields.number(t("hall.rowSeats"), property(state, "seats"), 1, ROW_SEATS_MAX)),
+  pair(fields.number(t("hall.rows"), property(state, "rows"), 1, ROWS_MAX), fields.number(t("hall.rowSeats"), rowLength(state), 1, ROW_SEATS_MAX)),
   pair(aisleField(state, fields, "aisles", "seats"), aisleField(state, fields, "crossAisles", "rows")),
   pair(fields.number(t("hall.curve"), property(state, "curve"), 0, CURVE_MAX), fields.check(t("hall.stagger"), property(state, "stagger"))),
 ];

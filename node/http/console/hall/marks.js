@@ -1,6 +1,6 @@
 // Edits of single seats: price bands, wheelchair places, aisles, and adding or moving a seat.
 
-/** @import { Block, Drawing, Imported, Mark, Point } from "./drawing.js" */
+/** @import { Block, Drawing, Imported, Mark, Point, Rows } from "./drawing.js" */
 /** @import { Seat, SeatRef } from "./layout.js" */
 import { add, replace } from "./arrange.js";
 import { PITCH, isBlock, sectionNames } from "./drawing.js";
@@ -117,4 +117,21 @@ export function splitRows(drawing, seats) {
     if (!leaving.length || !staying.length) return next;
     return add(replace(next, [partOf(block, staying)]), { ...partOf(block, leaving), section: unusedName(block.section, sectionNames(next.items)) });
   }, drawing);
+}
+
+/** Changes the length of a block's rows. With symmetrical aisles, it does so in the middle, so that the aisles stay
+ * symmetrical and wheelchair places stay at the ends. @param {Rows} block @param {number} seats @returns {Rows} */
+export function withRowLength(block, seats) {
+  const isSymmetrical = block.aisles.length > 0 && block.aisles.every((after) => block.aisles.some((other) => Math.abs(after + other - block.seats) <= 1));
+  if (!isSymmetrical) return { ...block, seats };
+  const [added, middle] = [seats - block.seats, Math.min(seats, block.seats) >> 1];
+  const moved = (/** @type {number} */ column) => (column < middle ? [column] : column + added < middle ? [] : [column + added]);
+  const aisles = block.aisles.flatMap((after) => (Math.abs(2 * after - block.seats) <= 1 ? [seats >> 1] : moved(after))).filter((after) => after > 0);
+  const marks = Object.entries(block.marks).map(([row, line]) => {
+    const kept = Object.entries(line).flatMap(([column, old]) => moved(Number(column)).map((to) => [to, old]));
+    const band = line[middle]?.band;
+    const painted = Array.from({ length: band === undefined ? 0 : added }, (_, at) => [middle + at, { band }]);
+    return [row, Object.fromEntries([...kept, ...painted])];
+  });
+  return { ...block, seats, aisles: [...new Set(aisles)], marks: Object.fromEntries(marks) };
 }
