@@ -1,6 +1,6 @@
-"""Assigns every Rust test to a tier.
+"""Assigns every test to a tier.
 
-A test runs in `cargo test --workspace`, or it is marked `#[ignore = "LABEL: reason"]` and a step of the full tier
+A Rust test runs in `cargo test --workspace`, or it is marked `#[ignore = "LABEL: reason"]` and a step of the full tier
 calls `run_ignored LABEL`.
 
     tiers.py check                      fails if a test belongs to neither tier
@@ -19,6 +19,8 @@ CARGO_TEST = ["cargo", "test", "--workspace", "--locked"]
 # From a test attribute to the next function. In a macro, the name begins with a dollar sign.
 TEST_FUNCTION = re.compile(r"#\[(?:cfg_attr\(.*?,\s*)?(?:\w+::)?test\b(?s:.*?)\bfn (\$?\w+)")
 COMMENT_LINE = re.compile(r"^\s*//.*$", re.MULTILINE)
+# The steps `browser` and `proxy` run every test file directly in these.
+BROWSER_DIRECTORIES = ["node/tests/console", "node/tests/console/proxy", "node/tests/shop"]
 NOT_RUST = {"text", "sh", "toml", "json"}
 CODE_FENCE = re.compile(r"^\s*//[/!] *```(.*)$", re.MULTILINE)
 IGNORED = re.compile(r"^test (\S+)(?: - should panic)? \.\.\. ignored(?:, (.*))?$", re.MULTILINE)
@@ -80,11 +82,20 @@ def source_errors(tests: list[Test]) -> list[str]:
     return errors
 
 
+def browser_errors() -> list[str]:
+    names = output("git", "ls-files", "--cached", "--others", "--exclude-standard", "*.test.*js").splitlines()
+    return [
+        f"{name}: no step runs it. Name it *.test.mjs, in one of {BROWSER_DIRECTORIES}."
+        for name in names
+        if str(Path(name).parent) not in BROWSER_DIRECTORIES or not name.endswith(".mjs")
+    ]
+
+
 def check() -> int:
     tests = compiled_tests()
     steps = "".join(step.read_text(encoding="utf-8") for step in Path(".ci/full").iterdir())
     labels = sorted(re.findall(r"^run_ignored (\S+)", steps, re.MULTILINE))
-    errors = source_errors(tests)
+    errors = source_errors(tests) + browser_errors()
     for test in tests:
         if test.label is not None and test.label not in labels:
             errors.append(f"{test.name} is ignored, and no step runs it. Begin its reason with one of {labels}.")

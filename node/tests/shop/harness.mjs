@@ -70,6 +70,9 @@ function translate(language, key, values = {}) {
   return parts.length === 1 ? parts[0] : new RegExp(parts.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join(".+"));
 }
 
+/** The numbers of the checks that will run. */
+export const selected = new Set();
+
 /**
  * Declares a check. `cluster` has the options of a cluster for this check alone, or is null for none.
  * The variables CHECKS and LANGUAGES select checks, as in `CHECKS=2,7 LANGUAGES=zh`.
@@ -77,6 +80,7 @@ function translate(language, key, values = {}) {
 export function check(number, title, body, { cluster: options, languages = Object.keys(LOCALES) } = {}) {
   if (CHECKS && !CHECKS.split(",").includes(String(number))) return;
   for (const language of languages.filter((code) => LANGUAGES.includes(code))) {
+    selected.add(String(number));
     test(`${number} ${language}: ${title}`, async (t) => {
       const cluster = await (options === undefined ? (shared ??= Cluster.start()) : options && Cluster.start(options));
       if (options) t.after(() => cluster.stop());
