@@ -346,7 +346,7 @@ pub(crate) fn vouchers(
     }
     report.note_rows("Spent and cancelled vouchers are skipped", &spent);
     report.note_rows(
-        "Short codes are easier to guess, especially if they are numbered in sequence",
+        "Short codes are easier to guess, especially if they are numbered consecutively",
         &short,
     );
     (report.value, report.currency) = (currency.show(value), currency.code);
