@@ -25,11 +25,16 @@ export const files = (directory, ending) =>
 /** Returns all texts of the console in a language. */
 export const texts = (language) => Object.assign({}, ...files(`node/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))));
 
-before(async () => {
+/** Starts Chromium, with more flags if given. */
+export function launch(...flags) {
   const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
   // No name resolves, so the browser's own services reach nobody either.
   const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-  rig.browser = await require("playwright-core").chromium.launch({ executablePath, args });
+  return require("playwright-core").chromium.launch({ executablePath, args: [...args, ...flags] });
+}
+
+before(async () => {
+  rig.browser = await launch();
   rig.startedAt = Date.now();
   rig.node = await Node.start();
   mkdirSync(process.env.PICTURES, { recursive: true });
@@ -38,8 +43,8 @@ before(async () => {
 after(() => Promise.all([rig.browser?.close(), rig.node?.stop()]));
 
 /** Opens a tab that is closed with the test. With `key: null` nobody is signed in. It may also call the `origins`. */
-export async function tab(test, { node = rig.node, key = node.key, origins = [], ...options } = {}) {
-  const context = await rig.browser.newContext({ viewport: { width: 1360, height: 860 }, locale: "en-GB", timezoneId: "Europe/Berlin", ...options });
+export async function tab(test, { node = rig.node, key = node.key, origins = [], browser = rig.browser, ...options } = {}) {
+  const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, locale: "en-GB", timezoneId: "Europe/Berlin", ...options });
   const page = await context.newPage();
   const [faults, allowed] = [[], ["data:", "blob:", node.url, ...origins]];
   nodes.set(page, node);
