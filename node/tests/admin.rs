@@ -10,6 +10,7 @@ mod calls;
 mod captcha;
 mod catalogue;
 mod certificates;
+mod check_in;
 mod checklist;
 mod controls;
 mod forms;

@@ -6,6 +6,9 @@ use crate::bugs::{Bug, planted};
 
 const DAY_MS: i64 = 86_400_000;
 
+/// The most tickets that one command checks out.
+pub const CHECK_OUT_MAX: usize = 1_000;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckInPolicy {
     /// A ticket enters if any way lets it. Without any, each ticket enters once.

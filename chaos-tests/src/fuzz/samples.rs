@@ -359,10 +359,12 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .into_iter()
                     .chain(seasons::all())
                     .chain(services::refunds())
+                    .chain([services::pay_out()])
                     .chain(services::promo_codes())
                     .chain(services::contacts())
                     .chain(services::imports())
                     .chain(services::waiting())
+                    .chain(services::attendance())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain([services::house_seats()]),
             );

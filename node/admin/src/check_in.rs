@@ -31,7 +31,7 @@ pub(crate) const LOOKED_AT: u32 = 1_000;
 const VENUES_MAX: usize = 64;
 
 /// The parts of an event that each scan needs and that never change.
-pub(crate) struct Venue {
+pub struct Venue {
     secret: [u8; 32],
     pub key: EventKey,
     codes: CodeKeys,
@@ -42,11 +42,7 @@ pub(crate) struct Venue {
 pub(crate) struct Venues(Mutex<VecDeque<Arc<Venue>>>);
 
 impl Admin {
-    pub(crate) async fn venue(
-        &self,
-        replica: &SaleHandle,
-        key: IdempotencyKey,
-    ) -> Answer<Arc<Venue>> {
+    pub async fn venue(&self, replica: &SaleHandle, key: IdempotencyKey) -> Answer<Arc<Venue>> {
         let event_id = replica.id().0;
         let secret = match self.look(replica, |sale, _| sale.ticket_secret()).await? {
             Some(secret) => secret,
@@ -103,14 +99,14 @@ impl Admin {
             Claim::Name(name) => self.holder_tags(&replica, name).await?,
             _ => Vec::new(),
         };
-        // JavaScript's numbers hold 53 bits.
-        let scan_id = ask.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1));
+        let scan_id = ask.scan_id_or(key);
         let passage = Passage {
             scan_id,
             at_ms: 0,
             gate: ask.gate_name(),
             exit: ask.exit,
         };
+        let is_number = matches!(claim, Claim::Number(_));
         for attempt in 0..3 {
             let (claim, passed, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
             let names = names.clone();
@@ -127,6 +123,9 @@ impl Admin {
                 (Named::of(sale, &verdict), verdict, scan)
             };
             let (named, verdict, scan) = self.look(&replica, look).await?;
+            if let Some(refusal) = ask.wrong_letters(event_id, &verdict).filter(|_| is_number) {
+                return Ok(refusal);
+            }
             let verdict = self.check_holder(event_id, &ask, named, verdict).await?;
             match scan.filter(|_| verdict.passes) {
                 Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
@@ -266,11 +265,11 @@ impl Admin {
         Ok(json!({ "tickets": tickets, "entered": entered, "conflicts": all }))
     }
 
-    pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
-        let replica = self.proved(event_id).await?;
-        let venue = self.venue(&replica, key).await?;
-        let keys = venue.codes.kit();
-        let head = self.look(&replica, move |sale, _| Kit {
+    /// Returns the keys and rules of an offline bundle, without its tickets.
+    pub async fn empty_kit(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
+        let (keys, made_at_ms) = (venue.codes.kit(), self.now_ms());
+        let head = self.look(replica, move |sale, _| Kit {
+            made_at_ms,
             is_cancelled: sale.desk().fate == EventStatus::Cancelled,
             real_names: sale.vault().terms().real_names,
             types: sale
@@ -284,7 +283,14 @@ impl Admin {
             orders: sale.orders_placed(),
             ..keys
         });
-        let (mut kit, sight) = (head.await?, self.sight(event_id));
+        head.await
+    }
+
+    pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
+        let replica = self.proved(event_id).await?;
+        let venue = self.venue(&replica, key).await?;
+        let mut kit = self.empty_kit(&replica, &venue).await?;
+        let sight = self.sight(event_id);
         for first in (0..kit.orders).step_by(LOOKED_AT as usize) {
             let (numbers, map) = (
                 first..kit.orders.min(first + LOOKED_AT),

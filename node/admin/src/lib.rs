@@ -21,7 +21,6 @@ mod forecast;
 mod funding;
 mod halls;
 mod house_box_office;
-mod house_seats;
 mod imports;
 mod invitations;
 mod key_history;
@@ -99,11 +98,16 @@ use tokio::sync::{Mutex, Semaphore, watch};
 
 use self::logging::Logs;
 
+pub use self::after_sale::step;
 pub use self::audit::Sealed;
+pub use self::box_office::{seller, unknown, unknown_unless_gone};
 pub use self::checklist::ShopLinks;
 pub use self::checkout::Checkout;
+pub use self::commands::Carried;
+pub use self::ledger::apart;
 pub use self::order_list::OrderWalk;
 pub use self::order_scope::Subject;
+pub use self::seats::with_name;
 pub use self::series::Original;
 
 /// The parts of a node's configuration that the use cases read.
@@ -270,6 +274,10 @@ impl Admin {
             .certified(key_id)
             .map(|identity| self.known(identity))
             .map_err(refused)
+    }
+
+    pub fn map(&self) -> Arc<cluster::map::Map> {
+        self.parts.cluster.map()
     }
 
     pub fn authenticator(&self) -> &Authenticator {

@@ -126,7 +126,7 @@ impl WholeOrder {
                 .and_then(|priced| priced.by.list.types.get(usize::from(whole.ticket.kind?)));
             let mut ticket = json!({
                 "number": TicketId::short(whole.ticket.number),
-                "typed_number": TicketId::typed(event_id, whole.ticket.number),
+                "typed_number": TicketId::typed(event_id, whole.ticket.number, order.id),
                 "ticket_type": whole.listed.kind,
                 "place": ticket_place(map, whole.ticket.place, whole.ticket.last_section),
                 "price": price.tickets.get(at).map(|ticket| ticket.price),

@@ -277,7 +277,7 @@ impl Admin {
     }
 
     /// Refuses a key that would last longer than the key that makes it.
-    pub(crate) fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
+    pub fn must_not_outlive(&self, by: &Operator, until_ms: u64) -> Result<(), Problem> {
         let map = self.parts.cluster.map();
         let own = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
         let ends_ms = own.map_or(0, |access| access.until_ms);

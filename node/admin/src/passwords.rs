@@ -81,7 +81,7 @@ impl Admin {
         self.stand_in(&key.key_id, lifetime).await
     }
 
-    /// Stores a password hash and ends the invitation. The audit record names the member.
+    /// Stores a password hash and ends the invitation.
     pub(crate) async fn activate(
         &self,
         before: &ApiKey,
@@ -91,6 +91,16 @@ impl Admin {
         let mut after = before.clone();
         let access = after.access.get_or_insert_default();
         (access.password_hash, access.invited_until_ms) = (password_hash, 0);
+        self.replace_own_key(before, &after, path).await
+    }
+
+    /// Changes a key for its holder, who is not signed in yet. The audit record names that key.
+    pub async fn replace_own_key(
+        &self,
+        before: &ApiKey,
+        after: &ApiKey,
+        path: &str,
+    ) -> Result<(), Problem> {
         let actor = Author::new(&Byline {
             actor: before.key_id.clone(),
             role: roles_of(before).to_string(),
@@ -100,7 +110,7 @@ impl Admin {
             call: salt()?.to_vec().into(),
             ..Byline::default()
         });
-        let replaced = author::within(Some(actor), self.replace_key(before, &after)).await;
+        let replaced = author::within(Some(actor), self.replace_key(before, after)).await;
         replaced.map_err(|refusal| match refusal {
             Refusal::Problem(problem) => problem,
             Refusal::Elsewhere { .. } => Problem::unknown_outcome(),

@@ -29,14 +29,14 @@ use crate::refusals::unfinished;
 use crate::seats::places;
 
 impl Admin {
-    pub(crate) fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
+    pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
         let map = self.parts.cluster.map();
         let entry = map.sales.get(&event_id).cloned();
         entry.ok_or_else(|| Problem::unknown_event(event_id))
     }
 
     /// This node's replica, or which node to ask while there is none or it still catches up.
-    pub(crate) fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let place = &self.parts.place;
         if let Some(handle) = place.placed(SaleId(event_id))
             && place.has_caught_up(&handle)
@@ -51,7 +51,7 @@ impl Admin {
     }
 
     /// Returns the finished events that a caller may know of, the newest first.
-    pub(crate) fn events_known_to(&self, by: &Operator) -> Vec<SaleEntry> {
+    pub fn events_known_to(&self, by: &Operator) -> Vec<SaleEntry> {
         let map = self.parts.cluster.map();
         let known =
             |sale: &&SaleEntry| sale.state != SaleState::Reserved && by.knows(&sale.organiser);
@@ -65,7 +65,7 @@ impl Admin {
         }
     }
 
-    pub(crate) fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
+    pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
         let moving = self
             .parts
             .cluster

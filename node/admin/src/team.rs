@@ -358,7 +358,7 @@ impl Admin {
     }
 
     /// Returns `http.public_url`, or else `known`, or else this node's address. A request's `Host` is never used.
-    pub(crate) fn console_url(&self, known: &str) -> String {
+    pub fn console_url(&self, known: &str) -> String {
         let urls = [self.parts.settings.console_url.as_str(), known];
         if let Some(url) = urls.into_iter().find(|url| !url.is_empty()) {
             return url.into();

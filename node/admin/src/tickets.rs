@@ -59,7 +59,7 @@ impl Admin {
             is_good: true,
             why: String::new(),
             number: TicketId::short(said.ticket.number),
-            typed_number: TicketId::typed(event_id, said.ticket.number),
+            typed_number: TicketId::typed(event_id, said.ticket.number, ticket.order),
             ticket_type: kind.unwrap_or_default(),
             place: places(&map, &[run]).pop().map(|place| place.name),
             is_rotating: said.is_rotating,

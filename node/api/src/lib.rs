@@ -5,6 +5,7 @@
 
 pub mod accounting;
 pub mod aliases;
+pub mod attendance;
 pub mod checklist;
 pub mod feature_flags;
 pub mod forecast;
@@ -16,6 +17,7 @@ pub mod listing;
 pub mod local_time;
 pub mod mail_server;
 pub mod operation;
+pub mod pairing;
 pub mod performance;
 pub mod price_list;
 pub mod price_preview;

@@ -31,9 +31,9 @@ pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
     TakeBack, TakeLease, Through, places,
 };
-pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal};
+pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve};
 pub use self::catalogue::{CatalogueQuery, language, listing};
-pub use self::check_in::{Redeem, UPLOAD_MAX, Upload};
+pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};
 pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;

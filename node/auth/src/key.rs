@@ -34,12 +34,30 @@ pub struct NewKey {
 /// Reads a key's text; `None` when it is not one.
 pub fn parse(text: &str) -> Option<KeyText<'_>> {
     let (key_id, secret) = text.strip_prefix(PREFIX)?.split_once('_')?;
-    let hex = |part: &str| {
-        part.bytes()
+    (is_id(key_id) && is_hex(secret, SECRET_LEN)).then_some(KeyText { key_id, secret })
+}
+
+/// Returns whether a text has the form of a key's ID.
+pub fn is_id(text: &str) -> bool {
+    is_hex(text, KEY_ID_LEN)
+}
+
+fn is_hex(text: &str, len: usize) -> bool {
+    text.len() == len
+        && text
+            .bytes()
             .all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
-    };
-    (key_id.len() == KEY_ID_LEN && secret.len() == SECRET_LEN && hex(key_id) && hex(secret))
-        .then_some(KeyText { key_id, secret })
+}
+
+/// Returns a key with the same ID, whose secret depends on the old one and on `nonce`.
+pub fn derive(old: KeyText<'_>, nonce: &str, salt: &[u8]) -> NewKey {
+    let secret = hex::encode(&hash(old.secret.as_bytes(), nonce)[..SECRET_LEN / 2]);
+    NewKey {
+        text: format!("{PREFIX}{}_{secret}", old.key_id),
+        key_id: old.key_id.into(),
+        salt: salt.to_vec(),
+        hash: hash(salt, &secret),
+    }
 }
 
 /// Makes a key from 36 random bytes: 4 for the id, 16 for the secret, 16 for the salt.

@@ -191,8 +191,8 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Shown> {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
             report(
                 client.get(&format!("/v1/events/{event}/gate"))?,
-                "tickets entered",
-                &[conflicts],
+                "tickets entered inside",
+                &[("areas", "name inside"), conflicts],
             )
         }
         AfterSaleCommand::Post(Post::Show { event }) => undelivered::show(client, event)?,

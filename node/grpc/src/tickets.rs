@@ -245,7 +245,7 @@ fn coded(
     let rotating = key.rotating(id);
     let bare = Ticket {
         number: TicketId::short(ticket.number),
-        typed_number: TicketId::typed(key.event_id(), ticket.number),
+        typed_number: TicketId::typed(key.event_id(), ticket.number, ticket.order),
         ticket_type: types
             .and_then(|types| types.get(usize::from(kind)))
             .map_or_else(String::new, |kind| kind.id.clone()),

@@ -23,6 +23,7 @@ export const PAGES = [
   { part: "team", name: "team", right: "keys:read", icon: "users", group: "manage", key: "u" },
   { part: "settings", name: "settings", right: "events:manage", icon: "settings", group: "manage" },
   { part: "account", name: "account" },
+  { part: "phone-guide", name: "phone-guide" },
   { part: "cluster", name: "cluster", right: "nodes:read", icon: "server", group: "system", key: "c" },
   { part: "access", name: "access", right: "keys:read", icon: "key", group: "system", key: "a" },
   { part: "api", name: "api", right: "events:read", icon: "code", group: "system", key: "i" },

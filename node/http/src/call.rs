@@ -182,6 +182,8 @@ impl Call {
     /// What callers of one organiser may not know of is not there; then their role counts.
     fn must_be_allowed(&self, operator: &Operator) -> Result<(), Problem> {
         let policy = self.policy()?;
+        let event_id = self.text("event_id").parse().ok();
+        onsale_house::pairing::must_allow(&self.app.admin, operator, policy.right, event_id)?;
         if let Some(own) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {

@@ -1,11 +1,11 @@
-//! Handlers of `/v1/events/{event_id}/gate`, and the page that makes a phone a scanner.
+//! Handlers of `/v1/events/{event_id}/gate`.
 
 use actix_web::HttpResponse;
-use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
+use onsale_house::{attendance, door_search, pairing};
 
 use crate::call::Call;
 use crate::policy::needs;
@@ -29,14 +29,15 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Returns the offline bundle, which lets a scanner work without a network.");
     rows.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
         .answers::<responses::GateReport>()
-        .says("Returns check-in counts and conflicts between offline scans.");
+        .says("Returns check-in counts, the people inside each area, and conflicts between offline scans.");
 }
 
 async fn redeem(call: Call) -> Response {
     let (event_id, key) = (call.number("event_id")?, call.key);
     let (ask, metrics) = (call.json::<Redeem>()?.checked()?, call.app.metrics.clone());
+    pairing::must_be_at(&call.app.admin, &call.operator()?, [ask.gate.as_str()])?;
     let redeemed = call.answer(move |admin| async move {
-        let verdict = admin.redeem(event_id, key, ask).await?;
+        let verdict = door_search::redeem(&admin, event_id, key, ask).await?;
         metrics.observe_scan(verdict.passes);
         Ok(verdict)
     });
@@ -45,6 +46,8 @@ async fn redeem(call: Call) -> Response {
 
 async fn upload(call: Call) -> Response {
     let (event_id, upload) = (call.number("event_id")?, call.json::<Upload>()?.checked()?);
+    let gates = upload.scans.iter().map(|scan| scan.passage.gate.as_str());
+    pairing::must_be_at(&call.app.admin, &call.operator()?, gates)?;
     call.answer(move |admin| async move { admin.upload_scans(event_id, upload).await })
         .await
 }
@@ -57,30 +60,6 @@ async fn kit(call: Call) -> Response {
 
 async fn report(call: Call) -> Response {
     let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { admin.gate_report(event_id).await })
+    call.answer(move |admin| async move { attendance::report(&admin, event_id).await })
         .await
-}
-
-pub async fn page() -> HttpResponse {
-    file(
-        "text/html; charset=utf-8",
-        include_str!("../scanner/page.html"),
-    )
-}
-
-pub async fn script() -> HttpResponse {
-    file(
-        "text/javascript; charset=utf-8",
-        include_str!("../scanner/gate.js"),
-    )
-}
-
-fn file(kind: &'static str, text: &'static str) -> HttpResponse {
-    let policy = "default-src 'none'; script-src 'self'; style-src 'unsafe-inline'; img-src data:; connect-src 'self'; \
-                  form-action 'none'; frame-ancestors 'none'";
-    HttpResponse::Ok()
-        .content_type(kind)
-        .insert_header((CONTENT_SECURITY_POLICY, policy))
-        .insert_header((CACHE_CONTROL, "no-cache"))
-        .body(text)
 }

@@ -46,7 +46,9 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Prices", crate::promo_codes::rows);
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
+    rows.part("Counter", crate::till::rows);
     rows.part("Orders", search::rows);
+    rows.part("Orders", crate::orders::rows);
     rows.part("Orders", crate::reinstate::rows);
     rows.part("After the purchase", after_sale::rows);
     rows.part("After the purchase", crate::undelivered::rows);
@@ -55,6 +57,9 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Personal data", crate::privacy::rows);
     rows.part("Gates", tickets::rows);
     rows.part("Gates", check_in::rows);
+    rows.part("Gates", crate::attendance::rows);
+    rows.part("Gates", crate::pairing::rows);
+    rows.part("Gates", crate::door::rows);
     rows.part("Reports", reports::rows);
     rows.part("Reports", crate::accounting::rows);
     rows.part("Money", ledger::rows);
@@ -106,8 +111,9 @@ pub fn configure(config: &mut ServiceConfig) {
         ))
         .service(at("/console/{file:.+}").route(get().to(console::file)))
         .service(at("/sso/callback").route(get().to(crate::sso::callback)))
-        .service(at("/gate").route(get().to(check_in::page)))
-        .service(at("/gate.js").route(get().to(check_in::script)));
+        .service(at("/gate").route(get().to(crate::door::page)))
+        .service(at("/gate/{file:.+}").route(get().to(console::file)))
+        .service(at("/gate.js").route(get().to(crate::door::service_worker)));
     config.service(
         scope
             .configure(|config| rows.configure(config, at))

@@ -125,7 +125,11 @@ impl List {
                     let entry = facts.first_entry(ticket);
                     ended(
                         vec![
-                            Cell::Text(TicketId::typed(event.event_id, ticket.number)),
+                            Cell::Text(TicketId::typed(
+                                event.event_id,
+                                ticket.number,
+                                facts.order.id,
+                            )),
                             Cell::Text(ticket_place(&event.map, ticket.place, ticket.last_section)),
                             Cell::text(facts.type_of(ticket)),
                             Cell::text(&ticket.holder),

@@ -56,7 +56,7 @@ impl OrderSearch {
                     .next()
             })
             .into_iter()
-            .chain(TicketId::read_typed(event_id, text).ok())
+            .chain(TicketId::find(sale, event_id, text))
             .chain(coded.map(|said| said.ticket.number));
         OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),

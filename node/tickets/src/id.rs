@@ -22,12 +22,16 @@ impl From<&Ticket> for TicketId {
         TicketId {
             number: ticket.number,
             generation: ticket.generation,
-            print: (ticket.order.0 & PRINT) as u32,
+            print: TicketId::print_of(ticket.order),
         }
     }
 }
 
 impl TicketId {
+    pub(crate) fn print_of(order: domain::ids::OrderId) -> u32 {
+        (order.0 & PRINT) as u32
+    }
+
     pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
         u128::from(self.print) == order.0 & PRINT
     }

@@ -1,9 +1,11 @@
 //! The ticket number that people read and type: `1042-3-KQFMB`.
 //!
-//! Its check letters depend on the event and the ticket, so another night's number and a typing error are both refused.
+//! Its check letters depend on the event and the number, so another night's number and a typing error are both refused.
+//! The last three also depend on the order's ID, because numbers start again after a test.
 //! They need no secret and prove nothing. Tickets are printed with them, so the calculation must never change.
 
-use domain::TicketNumber;
+use domain::ids::OrderId;
+use domain::{Sale, TicketNumber};
 use sha2::{Digest as _, Sha256};
 
 use crate::{Fault, TicketId};
@@ -11,41 +13,78 @@ use crate::{Fault, TicketId};
 /// Without vowels, the letters spell no words and look like neither 0 nor 1.
 const ALPHABET: &[u8; 20] = b"BCDFGHJKLMNPQRSTVWXZ";
 const LETTERS: usize = 5;
+/// The letters that can be checked without the ticket.
+const EVENT_LETTERS: usize = 2;
 const TYPED_BYTES_MAX: usize = 200;
 
 impl TicketId {
-    /// Returns the number to show to a person. It is valid for this event only.
-    pub fn typed(event_id: u64, number: TicketNumber) -> String {
-        format!(
-            "{}-{}",
-            TicketId::short(number),
-            check_letters(event_id, number)
-        )
+    /// Returns the number to show to a person. It is valid for this event and order only.
+    pub fn typed(event_id: u64, number: TicketNumber, order: OrderId) -> String {
+        let letters = check_letters(event_id, number, TicketId::print_of(order));
+        format!("{}-{letters}", TicketId::short(number))
     }
 
     /// Reads a number in any letter case and width. Older tickets and programs give it without check letters.
+    ///
+    /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::is_typed_as`].
     pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, Fault> {
-        if text.len() > TYPED_BYTES_MAX {
-            return Err(Fault::NoNumber);
-        }
-        let text: String = text.trim().chars().map(ascii).collect();
-        let (digits, letters) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
-        let number = TicketId::read_short(digits.trim_start_matches('#')).ok_or(Fault::NoNumber)?;
-        let letters = letters.replace([' ', '-', '.'], "");
-        if letters.is_empty() || letters.eq_ignore_ascii_case(&check_letters(event_id, number)) {
+        let (number, letters) = split(text).ok_or(Fault::NoNumber)?;
+        if letters.is_empty()
+            || letters.starts_with(&check_letters(event_id, number, 0)[..EVENT_LETTERS])
+        {
             Ok(number)
-        } else if letters.len() == LETTERS {
-            Err(Fault::WrongNumber)
         } else {
-            Err(Fault::NoNumber)
+            Err(Fault::WrongNumber)
         }
+    }
+
+    /// Returns whether a text is this ticket's number, with all of its letters or with none.
+    pub fn is_typed_as(&self, event_id: u64, text: &str) -> bool {
+        split(text).is_some_and(|(number, letters)| {
+            number == self.number
+                && (letters.is_empty() || letters == check_letters(event_id, number, self.print))
+        })
+    }
+
+    /// Reads a ticket's ID or typed number, if it belongs to an order of the sale.
+    pub fn find(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
+        if let Ok(id) = text.parse::<TicketId>() {
+            return id
+                .is_of(sale.nth_order(id.number.order)?)
+                .then_some(id.number);
+        }
+        let (number, _) = split(text)?;
+        let print = TicketId::print_of(sale.nth_order(number.order)?);
+        let id = TicketId {
+            number,
+            generation: 0,
+            print,
+        };
+        id.is_typed_as(event_id, text).then_some(number)
     }
 }
 
-fn check_letters(event_id: u64, number: TicketNumber) -> String {
-    let hash = Sha256::digest(format!("{event_id}:{}", TicketId::short(number)));
+/// Splits a text into the number and its letters in upper case.
+fn split(text: &str) -> Option<(TicketNumber, String)> {
+    if text.len() > TYPED_BYTES_MAX {
+        return None;
+    }
+    let text: String = text.trim().chars().map(ascii).collect();
+    let (digits, letters) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+    let number = TicketId::read_short(digits.trim_start_matches('#'))?;
+    let letters = letters.replace([' ', '-', '.'], "").to_ascii_uppercase();
+    [0, LETTERS]
+        .contains(&letters.len())
+        .then_some((number, letters))
+}
+
+fn check_letters(event_id: u64, number: TicketNumber, print: u32) -> String {
+    let text = format!("{event_id}:{}", TicketId::short(number));
+    let of_order = Sha256::digest(format!("{text}:{print:06x}"));
+    let of_event = Sha256::digest(text);
+    let bytes = of_event.iter().take(EVENT_LETTERS).chain(of_order.iter());
     let letter = |byte: &u8| char::from(ALPHABET[usize::from(*byte) % ALPHABET.len()]);
-    hash.iter().take(LETTERS).map(letter).collect()
+    bytes.take(LETTERS).map(letter).collect()
 }
 
 /// Replaces what word processors and East Asian keyboards produce.
@@ -69,17 +108,20 @@ mod tests {
 
     #[test]
     fn number_is_read_as_people_type_it() {
-        assert_eq!(TicketId::typed(7, NUMBER), "1042-3-ZLHMF");
+        assert_eq!(
+            TicketId::typed(7, NUMBER, OrderId(0x9f_3a21)),
+            "1042-3-ZLRDD"
+        );
         for text in [
-            "1042-3-ZLHMF",
-            " #1042 3 zlhmf\n",
-            "1042/3zlhmf",
-            "１０４２－３—ZLHMF",
+            "1042-3-ZLRDD",
+            " #1042 3 zlrdd\n",
+            "1042/3zlrdd",
+            "１０４２－３—ZLRDD",
             "1042-3",
         ] {
             assert_eq!(TicketId::read_typed(7, text), Ok(NUMBER), "{text}");
         }
-        for text in ["", "ZLHMF", "1042-ZLHMF", "1042-3-B", "1042-3-4", "0-1"] {
+        for text in ["", "ZLRDD", "1042-ZLRDD", "1042-3-B", "1042-3-4", "0-1"] {
             assert_eq!(
                 TicketId::read_typed(7, text),
                 Err(Fault::NoNumber),
@@ -89,15 +131,15 @@ mod tests {
     }
 
     #[test]
-    fn number_of_another_event_or_with_a_wrong_digit_is_refused() {
+    fn number_of_another_event_or_order_or_with_a_wrong_digit_is_refused() {
+        let id: TicketId = "1042-3-4-9f3a21".parse().unwrap();
+        assert!(id.is_typed_as(7, "1042 3 zlrdd") && id.is_typed_as(7, "1042-3"));
+        assert!(!TicketId { print: 1, ..id }.is_typed_as(7, "1042-3-ZLRDD"));
         for event_id in 8..400 {
-            assert_eq!(
-                TicketId::read_typed(event_id, "1042-3-ZLHMF"),
-                Err(Fault::WrongNumber)
-            );
+            assert!(!id.is_typed_as(event_id, "1042-3-ZLRDD"));
         }
         assert_eq!(
-            TicketId::read_typed(7, "1024-3-ZLHMF"),
+            TicketId::read_typed(7, "1024-3-ZLRDD"),
             Err(Fault::WrongNumber)
         );
     }

@@ -24,6 +24,8 @@ pub struct TicketRecord {
     pub recipient: Option<u32>,
     /// The key of another system's barcode, or 0. That barcode stands for the ticket's first code.
     pub barcode: u64,
+    /// The ID and gate of each scan that staff have undone.
+    pub undone: Vec<(u64, String)>,
 }
 
 /// A ticket that is up for resale. It opens no gate meanwhile.
@@ -35,7 +37,7 @@ pub struct Offer {
     pub taker: Option<OrderId>,
 }
 
-stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient barcode);
+stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient barcode undone);
 stored!(Offer: price taker);
 
 /// The ways to look for tickets beside their numbers.
@@ -48,6 +50,7 @@ pub enum Mark {
     /// With a scan that was uploaded.
     Offline,
     Barcode(u64),
+    Inside,
 }
 
 impl Mark {
@@ -61,12 +64,37 @@ impl TicketRecord {
         self.scans.iter().any(Scan::is_entry)
     }
 
+    /// Returns the holder's last entry or exit.
+    pub fn last_scan(&self) -> Option<&Scan> {
+        self.scans.iter().rfind(|scan| scan.counts())
+    }
+
+    pub fn is_inside(&self) -> bool {
+        self.last_scan().is_some_and(|scan| !scan.is_exit)
+    }
+
+    pub fn has_undone(&self, scan: &Scan) -> bool {
+        self.undone
+            .iter()
+            .any(|(id, gate)| *id == scan.id && *gate == scan.gate)
+    }
+
+    /// Removes the scan with this ID and gate for good.
+    pub fn undo(&mut self, scan: (u64, String)) {
+        self.scans
+            .retain(|known| known.id != scan.0 || known.gate != scan.1);
+        if !self.undone.contains(&scan) {
+            self.undone.push(scan);
+        }
+    }
+
     fn marks(&self) -> impl Iterator<Item = Mark> {
         let is_offline = self.scans.iter().any(|scan| scan.is_offline);
         let marks = [
             self.holder.map(Mark::Holder),
             (!self.medium.is_empty()).then(|| Mark::medium(&self.medium)),
             self.offer.map(|_| Mark::Offered),
+            self.is_inside().then_some(Mark::Inside),
             is_offline.then_some(Mark::Offline),
             (self.barcode != 0).then_some(Mark::Barcode(self.barcode)),
         ];

@@ -299,6 +299,7 @@ impl Sale {
                         *stub = TicketRecord {
                             offer: None,
                             scans: Vec::new(),
+                            undone: Vec::new(),
                             barcode: 0,
                             ..old
                         }

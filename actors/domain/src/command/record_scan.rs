@@ -11,9 +11,19 @@ use crate::sale::Sale;
 use crate::ticket::TicketNumber;
 
 /// Enough for a yearly card that goes in and out every day.
-const SCANS_MAX: usize = 1_000;
+pub(super) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
+    pub(super) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
+        let issued = self
+            .nth_order(number.order)
+            .map_or(0, |order| self.issued(order));
+        if u32::from(number.place) >= issued {
+            return Err(Rejection::UnknownTicket);
+        }
+        Ok(())
+    }
+
     pub(super) fn record_scan(
         &mut self,
         number: TicketNumber,
@@ -21,11 +31,16 @@ impl Sale {
         scan: &Scan,
     ) -> Served {
         short([&scan.gate])?;
-        let issued = self
-            .nth_order(number.order)
-            .map_or(0, |order| self.issued(order));
-        if u32::from(number.place) >= issued {
-            return Err(Rejection::UnknownTicket);
+        self.check_issued(number)?;
+        if self
+            .stub(number)
+            .is_some_and(|record| record.has_undone(scan))
+        {
+            return if scan.is_offline {
+                served()
+            } else {
+                Err(Rejection::EntryRefused)
+            };
         }
         let before = self.stub(number).map_or(&[][..], |stub| &stub.scans);
         if before.iter().any(|known| known.is_same(scan)) && !planted(Bug::UploadCountsTwice) {

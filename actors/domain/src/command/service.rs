@@ -2,28 +2,26 @@
 //!
 //! Places are those of tickets in their order, counted from 0.
 
+mod dispatch;
 mod envelopes;
 
 use std::sync::Arc;
 
-use super::{
-    Attempts, CommandKind, Delivery, MakeDeal, PaymentReference, Request, Resolution, Transfer,
-};
+use super::{Attempts, CommandKind, Delivery, MakeDeal, PaymentReference, Resolution, Transfer};
 use crate::after_sale::Creditor;
 use crate::after_sale::TEXT_MAX;
-use crate::change::Change;
 use crate::check_in::Scan;
 use crate::ids::{HoldId, OrderId, SaleId, VisitorId};
 use crate::orders::{ChargeName, Dispute, Money};
-use crate::outcome::{Done, SeatRun, SeatRuns};
+use crate::outcome::{SeatRun, SeatRuns};
 use crate::policy::Policy;
-use crate::price::{PurchaseOptions, Word};
+use crate::price::Word;
 use crate::promo_codes::{Codes, Target};
 use crate::rejection::Rejection;
-use crate::sale::Sale;
 use crate::schedule::Schedule;
 use crate::season::{DisputeStatus, Refusal, Terms};
 use crate::ticket::TicketNumber;
+use crate::till::Tender;
 use crate::vault::{Envelope, Reading, Terms as Privacy};
 
 /// Each is described in its own file.
@@ -90,10 +88,21 @@ pub enum Service {
         seats: Vec<SeatRun>,
         until_ms: u64,
     },
-    HoldHouseSeats {
+    HoldAtCounter {
         hold: HoldId,
-        places: Vec<SeatRun>,
-        options: Box<PurchaseOptions>,
+        cart: Box<super::CounterCart>,
+    },
+    ReserveHold {
+        hold: HoldId,
+        until_ms: u64,
+        contact: Arc<Envelope>,
+    },
+    SellAtCounter {
+        hold: HoldId,
+        order: OrderId,
+        payment: PaymentReference,
+        contact: Option<Arc<Envelope>>,
+        tender: crate::till::Tender,
     },
     ReportLease {
         order: OrderId,
@@ -129,6 +138,14 @@ pub enum Service {
         generation: u16,
         scan: Scan,
     },
+    UndoScan {
+        ticket: TicketNumber,
+        /// The scan's ID and gate, or `None` for the last scan.
+        scan: Option<(u64, String)>,
+    },
+    CheckOut {
+        tickets: Vec<TicketNumber>,
+    },
     RecordDispute {
         order: OrderId,
         charge: ChargeName,
@@ -142,6 +159,9 @@ pub enum Service {
     },
     RecordAttempts {
         attempts: Attempts,
+    },
+    ResendOrder {
+        order: OrderId,
     },
     ResolveMessages {
         resolution: Resolution,
@@ -231,6 +251,11 @@ pub enum Service {
     },
     SettleDebts {
         debts: Vec<(Creditor, i64)>,
+    },
+    PayOut {
+        order: OrderId,
+        amount: i64,
+        tender: Tender,
     },
     AddCodes {
         target: Target,
@@ -351,10 +376,12 @@ services! {
     101 VoidTickets { order places },
     102 SettleDebts { debts },
     103 NoteReversal { order index note },
-    104 HoldHouseSeats { hold places options },
+    104 HoldAtCounter { hold cart },
     105 SetSchedule { schedule },
     106 NoteDispute { order first status },
     107 LeaveTestMode { secret },
+    108 ReserveHold { hold until_ms contact },
+    109 SellAtCounter { hold order payment contact tender },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
     112 SetRoomOptions { high_demand message alias_secret },
@@ -368,7 +395,11 @@ services! {
     121 SetDefaultEmail { destination },
     122 RecordAttempts { attempts },
     123 ResolveMessages { resolution },
+    124 ResendOrder { order },
     130 Import { id step },
+    145 PayOut { order amount tender },
+    150 UndoScan { ticket scan },
+    151 CheckOut { tickets },
 }
 
 impl Service {
@@ -403,191 +434,4 @@ pub(super) fn short<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(
     texts
         .into_iter()
         .try_for_each(|text| at_most(text.len(), TEXT_MAX))
-}
-
-impl Sale {
-    #[cold]
-    pub(super) fn serve(
-        &mut self,
-        request: &Request<'_>,
-        service: &Service,
-        changes: &mut Vec<Change>,
-    ) -> Result<Done, Rejection> {
-        use Service::*;
-        let partner = request.partner;
-        let seats = match service {
-            ReturnTickets {
-                order,
-                places,
-                refund_least,
-            } => self.return_tickets(partner, (*order, places), *refund_least, changes),
-            MakeDeal { ask } => self.make_deal(request, ask, changes),
-            GiveTicket {
-                order,
-                place,
-                holder,
-            } => self.give_ticket(partner, (*order, *place), holder.as_ref()),
-            SendTicket {
-                order,
-                place,
-                holder,
-                recipient,
-            } => self.send_ticket(partner, (*order, *place), holder.as_ref(), recipient),
-            DescribeCheckout {
-                order,
-                hold,
-                contact,
-                holders,
-                group,
-            } => {
-                self.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders, *group)
-            }
-            DescribeVisitor { visitor, contact } => {
-                self.describe_visitor(partner, *visitor, contact)
-            }
-            SetRoomOptions {
-                high_demand,
-                message,
-                alias_secret,
-            } => self.set_room_options(*high_demand, message.as_deref(), *alias_secret, changes),
-            EndTurn { visitor } => self.end_turn(request, *visitor),
-            JoinWithNames {
-                visitor,
-                class,
-                holders,
-            } => self.join_with_names(request, (*visitor, *class), holders),
-            JoinWaitlist { contact, party } => self.join_waitlist(request, contact, *party),
-            Import { id, step } => self.import(request, *id, step, changes),
-            DropCheckouts { orders } => self.drop_checkouts(orders),
-            OfferTicket {
-                order,
-                place,
-                price,
-            } => self.offer_ticket(partner, (*order, *place), *price),
-            DescribeTicket {
-                order,
-                place,
-                holder,
-                medium,
-                by_staff,
-            } => self.describe_sent_ticket(
-                (partner, *by_staff),
-                (*order, *place),
-                holder.as_ref(),
-                medium.as_ref(),
-            ),
-            DescribeOrder {
-                order,
-                contact,
-                referral,
-            } => self.describe_order(partner, *order, contact.as_ref(), referral),
-            AskReminder { contact } => self.ask_reminder(partner, contact),
-            JoinGroup { order, name } => self.join_group(partner, *order, name),
-            SetPolicy { policy } => self.set_policy(policy),
-            TakeBack { order, places } => self.take_back_tickets(*order, places, changes),
-            SetSchedule { schedule } => self.set_schedule(*schedule, changes),
-            VoidTickets { order, places } => self.void_tickets(*order, places, changes),
-            RefundAmount { order, amount } => self.refund_amount(*order, *amount),
-            NoteReversal { order, index, note } => self.note_reversal(*order, *index, note),
-            SettleDebts { debts } => self.settle_debts(debts),
-            LeaveTestMode { secret } => self.leave_test_mode(request, *secret, changes),
-            CancelEvent => self.cancel_event(changes),
-            PostponeEvent {
-                starts_at_ms,
-                answer_until_ms,
-            } => self.postpone_event(*starts_at_ms, *answer_until_ms),
-            LeaseSeats {
-                order,
-                seats,
-                until_ms,
-            } => self.lease_seats(request, (*order, seats), *until_ms, changes),
-            ReportLease {
-                order,
-                sold,
-                is_last,
-            } => self.report_lease(*order, sold, *is_last, changes),
-            HoldHouseSeats {
-                hold,
-                places,
-                options,
-            } => self.hold_house_seats(request, (*hold, places), options, changes),
-            EndLease { order, unreported } => self.end_lease(*order, *unreported, changes),
-            RecordTransfer {
-                reference,
-                transfer,
-                amount,
-            } => self.record_transfer(reference, *transfer, *amount),
-            ClosePeriod { until_ms } => self.close_period(*until_ms),
-            ReviewUnusual { up_to } => self.review_unusual(*up_to),
-            RewindPost { destination, next } => self.rewind_post(destination, *next),
-            RecordReceipt {
-                order,
-                destination,
-                text,
-            } => self.record_receipt(*order, destination, text),
-            RecordScan {
-                ticket,
-                generation,
-                scan,
-            } => self.record_scan(*ticket, *generation, scan),
-            RecordDispute {
-                order,
-                charge,
-                dispute,
-            } => self.record_dispute(*order, charge, *dispute, changes),
-            RecordDelivery { delivery } => self.record_delivery(delivery),
-            SetDefaultEmail { destination } => self.set_default_email(destination),
-            RecordAttempts { attempts } => self.record_attempts(attempts),
-            ResolveMessages { resolution } => self.resolve_messages(resolution),
-            SweepOrders => self.sweep_orders(changes),
-            BuySeason {
-                hold,
-                order,
-                events,
-                payment,
-            } => self.buy_season(partner, (*hold, *order), events, payment, changes),
-            CancelSeason { order } => self.cancel_season(partner, *order),
-            PinSeason {
-                order,
-                round,
-                terms,
-                seats,
-                paid,
-            } => self.pin_season((*order, *round), terms, (seats, *paid), changes),
-            DecideSeason {
-                order,
-                round,
-                refusal,
-            } => self.decide_season((*order, *round), *refusal, changes),
-            SettleSeason {
-                order,
-                round,
-                terms,
-                is_agreed,
-            } => self.settle_season((*order, *round), terms, *is_agreed, changes),
-            FinishSeason { order, round } => self.finish_season(*order, *round, changes),
-            PaySeason {
-                hold,
-                order,
-                parts,
-                provider,
-            } => self.pay_season(partner, (*hold, *order), parts, *provider),
-            RefundShare { order, event, left } => self.refund_share(*order, *event, *left),
-            NoteDispute {
-                order,
-                first,
-                status,
-            } => self.note_dispute(*order, *first, *status),
-            NoteShare { order, left } => self.note_share(*order, *left),
-            AddCodes { target, codes } => self.add_codes(target, codes),
-            RemoveCodes { target, keys } => self.remove_codes(target, keys.as_deref()),
-            SetPrivacy { terms } => self.set_privacy(terms),
-            EraseEnvelopes { numbers } => self.erase_envelopes(numbers),
-            ExpireEnvelopes { starts_at_ms } => self.expire_envelopes(*starts_at_ms),
-            NoteReading { numbers, .. } => self.note_reading(numbers),
-            RecordCheck { envelope, is_match } => self.record_check(*envelope, *is_match),
-        }?;
-        self.is_served = true;
-        Ok(self.done(0, seats))
-    }
 }

@@ -327,6 +327,7 @@ impl Sale {
                     .change(ticket.number, |stub| {
                         *stub = TicketRecord {
                             scans: core::mem::take(&mut stub.scans),
+                            undone: core::mem::take(&mut stub.undone),
                             recipient: stub.recipient,
                             barcode: stub.barcode,
                             ..TicketRecord::default()

@@ -83,20 +83,26 @@ impl Sale {
                 Some(order) if !scan.is_offline => self.check_unpinned_order(order),
                 _ => Ok(()),
             },
+            UndoScan { .. } | CheckOut { .. } => Ok(()),
             DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
             NoteReversal { .. } => Ok(()),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
+            PayOut { .. } => Ok(()),
             SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
             DescribeVisitor { .. } | EndTurn { .. } | DropCheckouts { .. } => Ok(()),
-            HoldHouseSeats { .. } | Import { .. } | NoteReading { .. } | RecordCheck { .. } => {
-                Ok(())
+            SellAtCounter { hold, order, .. } => {
+                self.check_unpinned_hold(*hold, partner)?;
+                self.check_unclaimed(*order)
             }
+            HoldAtCounter { .. } | ReserveHold { .. } => Ok(()),
+            Import { .. } | NoteReading { .. } | RecordCheck { .. } => Ok(()),
             SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
             ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
             ClosePeriod { .. } | ReviewUnusual { .. } | RewindPost { .. } => Ok(()),
             RecordReceipt { .. } | RecordDispute { .. } | RecordDelivery { .. } => Ok(()),
+            ResendOrder { .. } => Ok(()),
             SetDefaultEmail { .. } | RecordAttempts { .. } | ResolveMessages { .. } => Ok(()),
             SweepOrders | BuySeason { .. } | CancelSeason { .. } | PinSeason { .. } => Ok(()),
             DecideSeason { .. } | SettleSeason { .. } | FinishSeason { .. } => Ok(()),

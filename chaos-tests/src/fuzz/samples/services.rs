@@ -102,6 +102,7 @@ pub(super) fn all() -> Vec<Service> {
         ExpireEnvelopes { starts_at_ms: 15 },
         SetDefaultEmail { destination: text("shop") },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
+        ResendOrder { order: OrderId(31) },
         ResolveMessages { resolution: domain::command::Resolution { destination: text("shop"), sequence: Some(3), ..Default::default() } },
         SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16), sale_closes_at_ms: Some(u64::MAX), ..Default::default() } },
     ]
@@ -119,6 +120,20 @@ pub(super) fn promo_codes() -> [Service; 2] {
             keys: Some(vec!["a1".into()]),
         },
     ]
+}
+
+pub(super) fn pay_out() -> Service {
+    let tender = domain::till::Tender {
+        clerk: "a".into(),
+        session: 2,
+        tendered: 4,
+        ..Default::default()
+    };
+    Service::PayOut {
+        order: OrderId(31),
+        amount: 3,
+        tender,
+    }
 }
 
 /// The refunds by staff, which need log level 3.
@@ -189,4 +204,14 @@ pub(super) fn imports() -> [Service; 5] {
     let begin = Step::Begin { event: SaleId(1), home: SaleId(2) };
     [begin, Step::Stage { batch: 0, items }, Step::Decide { is_committed: true }, Step::Check, Step::Apply]
         .map(|step| Service::Import { id: 7, step })
+}
+
+pub(super) fn attendance() -> [Service; 2] {
+    let (ticket, scan) = (TicketNumber { order: 1, place: 2 }, Some((7, "a".into())));
+    [
+        Service::UndoScan { ticket, scan },
+        Service::CheckOut {
+            tickets: vec![ticket],
+        },
+    ]
 }

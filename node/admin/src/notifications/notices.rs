@@ -308,7 +308,17 @@ impl Writer<'_> {
 
     /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
     fn ticket_name(&self, number: TicketNumber) -> String {
-        let typed = TicketId::typed(self.head.event_id, number);
+        let bought = self.facts.purchase.as_ref().map(|purchase| purchase.id);
+        let typed = match self
+            .facts
+            .tickets
+            .first()
+            .map(|one| one.ticket.order)
+            .or(bought)
+        {
+            Some(order) => TicketId::typed(self.head.event_id, number, order),
+            None => TicketId::short(number),
+        };
         let Some(one) = self
             .facts
             .tickets

@@ -1,10 +1,11 @@
 //! The messages of scanners.
 
 use domain::after_sale::TEXT_MAX;
+use domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tickets::kit::Passed;
-use tickets::{Claim, Fault, TicketId};
+use tickets::{Claim, Fault, TicketId, Verdict};
 
 use super::text;
 use crate::problem::{Problem, Reason};
@@ -21,6 +22,7 @@ pub struct Redeem {
     /// Such as 1042-3-KQFMB. Without its letters, a number is taken to be of this event.
     pub number: Option<String>,
     pub medium: Option<String>,
+    /// A holder's whole name, or else a buyer's.
     pub name: Option<String>,
     /// The number of the visitor's identity document. It is compared with the attendee's and is not stored.
     pub document: Option<String>,
@@ -37,16 +39,20 @@ pub struct Upload {
     pub scans: Vec<Passed>,
 }
 
-fn check_gate(name: &str) -> Result<(), Problem> {
+/// Checks the name of a gate or door, and trims it.
+pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
-        return Err(Problem::bad_request("gate: must be 64 bytes or fewer"));
+        return Err(Problem::bad_request(format!(
+            "{field}: must be 64 bytes or fewer"
+        )));
     }
-    text("gate", name, true)
+    text(field, name, true)?;
+    Ok(name.trim())
 }
 
 impl Redeem {
     pub fn checked(mut self) -> Result<Redeem, Problem> {
-        check_gate(&self.gate)?;
+        gate_name("gate", &self.gate)?;
         // No stored name or ID is this long, so cutting it changes no verdict. It bounds the cost of folding.
         for typed in self.name.iter_mut().chain(&mut self.medium) {
             *typed = typed.chars().take(2 * TEXT_MAX).collect();
@@ -70,6 +76,18 @@ impl Redeem {
     /// Returns the gate's name as doors are compared with it.
     pub fn gate_name(&self) -> String {
         prices::lower(self.gate.trim())
+    }
+
+    /// Returns the scan's ID, or derives one from the request's key. JavaScript's numbers hold 53 bits.
+    pub fn scan_id_or(&self, key: IdempotencyKey) -> u64 {
+        self.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1))
+    }
+
+    /// Refuses a typed number whose letters are not those of the ticket that it led to, as on a test ticket.
+    pub fn wrong_letters(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
+        let typed = self.number.as_ref()?;
+        let found: TicketId = verdict.ticket.parse().ok()?;
+        (!found.is_typed_as(event_id, typed)).then(|| Fault::WrongNumber.into())
     }
 
     /// Like `claim`, and also reads a number with the check letters of this event.
@@ -108,7 +126,7 @@ impl Upload {
             ));
         }
         for Passed { passage, .. } in &mut self.scans {
-            check_gate(&passage.gate)?;
+            gate_name("gate", &passage.gate)?;
             passage.gate = prices::lower(passage.gate.trim());
         }
         Ok(self)

@@ -12,7 +12,14 @@ pub struct Uploaded {
 #[derive(JsonSchema)]
 pub struct GateReport {
     pub tickets: u32,
+    /// The tickets that have entered at least once, including those that were refunded since.
     pub entered: u32,
+    /// The tickets whose last scan is an entry.
+    pub inside: u32,
+    /// The sections that have somebody inside.
+    pub areas: Vec<crate::attendance::AreaAttendance>,
+    /// The doors that the entry rules name.
+    pub doors: Vec<String>,
     pub conflicts: Vec<Conflict>,
 }
 

@@ -281,6 +281,9 @@ fn merge_record(sides: [&Record; 3], takes_money: bool, is_ahead: bool) -> Recor
                 stub.scans.insert(after, scan.clone());
             }
         }
+        for undone in stubs.into_iter().flatten().flat_map(|side| &side.undone) {
+            stub.undo(undone.clone());
+        }
         merged.stubs.insert(*place, stub);
     }
     let mut stubs = std::mem::take(&mut merged.stubs);

@@ -135,7 +135,10 @@ impl Booth {
             .context("the gate has no offline bundle")?;
         let passage = passage(ask, *shift_ms);
         let claim = ask.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
-        Ok(claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage)))
+        let verdict = claim.map_or_else(Verdict::from, |claim| scanner.judge(&claim, &passage));
+        Ok(ask
+            .wrong_letters(scanner.event_id(), &verdict)
+            .unwrap_or(verdict))
     }
 
     pub fn keep(

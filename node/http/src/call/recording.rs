@@ -32,11 +32,12 @@ use crate::state::AppState;
 const LOG_TARGET: &str = "onsale::http::recording";
 
 /// Routes other than GET that only look, or whose every change is in a log entry.
-const QUIET: [&str; 15] = [
+const QUIET: [&str; 16] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
     "/v1/events/{event_id}/gate/redeem",
     "/v1/events/{event_id}/gate/scans",
+    "/v1/events/{event_id}/gate/search",
     "/v1/events/{event_id}/imports/check",
     "/v1/events/{event_id}/price-proposals",
     "/v1/events/{event_id}/prices/check",
@@ -119,10 +120,10 @@ impl Recording {
     }
 }
 
-/// Makes the byline of a call that was let in. A scanner is no person, and the sale keeps its scans anyway.
+/// Makes the byline of a call that was let in. The sale keeps a scanner's scans, so only its corrections get one.
 pub(super) fn open(call: &Call) -> Result<(), Problem> {
     let (by, policy) = (call.operator()?, call.policy()?);
-    if by.role == Role::Scanner {
+    if by.role == Role::Scanner && !policy.is_recorded {
         return Ok(());
     }
     let request = &call.request;
@@ -152,7 +153,7 @@ fn id_in<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.text(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "index" | "place" => text.parse::<u64>().is_ok(),
-        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" => {
+        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
             requests::id("id", text).is_ok()
         }
         // A secret has the shape of a name.

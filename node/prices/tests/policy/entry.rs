@@ -161,3 +161,52 @@ fn uploads_give_the_same_conflicts_twice_and_in_any_sequence() {
         assert_eq!(gates, [["east", "south"]]);
     }
 }
+
+fn record(shop: &mut Shop, id: u64, is_offline: bool) -> bool {
+    let scan = Scan {
+        id,
+        is_offline,
+        ..scan("north", shop.now_ms)
+    };
+    let ticket = TicketNumber::default();
+    shop.serve(Service::RecordScan {
+        ticket,
+        generation: 0,
+        scan,
+    })
+    .is_ok()
+}
+
+#[test]
+fn undone_scan_stays_undone_whenever_it_is_uploaded() {
+    let (mut shop, ticket) = (Shop::new(""), TicketNumber::default());
+    shop.buy(1, "");
+    assert!(record(&mut shop, 1, false));
+    for scan in [None, Some((2, "north".to_owned()))] {
+        shop.serve(Service::UndoScan { ticket, scan }).unwrap();
+    }
+    assert!(record(&mut shop, 1, true) && record(&mut shop, 2, true));
+    assert!(!record(&mut shop, 1, false));
+    assert_eq!(shop.sale.desk().tally.entered, 0);
+
+    assert!(record(&mut shop, 3, false));
+    let scan = Some((1, "north".to_owned()));
+    shop.serve(Service::UndoScan { ticket, scan }).unwrap();
+    assert!(
+        !record(&mut shop, 4, false),
+        "a repeated undo leaves the new scan"
+    );
+}
+
+#[test]
+fn check_out_is_one_exit_and_gives_no_further_entry() {
+    for (policy, enters_again) in [("", false), ("entry.in_and_out = true", true)] {
+        let (mut shop, ticket) = (Shop::new(policy), TicketNumber::default());
+        shop.buy(1, "");
+        assert!(record(&mut shop, 1, false));
+        let tickets = vec![ticket, ticket, TicketNumber { order: 9, place: 0 }];
+        shop.serve(Service::CheckOut { tickets }).unwrap();
+        assert_eq!(shop.sale.stub(ticket).unwrap().scans.len(), 2);
+        assert_eq!(record(&mut shop, 2, false), enters_again);
+    }
+}

@@ -136,7 +136,7 @@ fn a_gate_and_a_box_office_work_while_they_are_cut_off() {
     let number = tickets::TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        tickets::TicketId::typed(night.event + 1, number),
+        tickets::TicketId::typed(night.event + 1, number, domain::ids::OrderId(1)),
         early[0].typed_number
     );
     let lines = String::from_utf8(

@@ -79,6 +79,7 @@ impl Row for Route {
         match (self.method, self.path) {
             _ if !is_stranger => None,
             ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
+            ("POST", "/v1/gate/pairings") => Some("404 UNKNOWN_EVENT"),
             (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
             (_, path) if path.contains("{key_id}") => Some("404 UNKNOWN_KEY"),
@@ -217,6 +218,12 @@ impl Route {
                 house.done("POST", &refund, r#"{"reason": "ill"}"#);
                 order
             }
+            "{order_id}" if self.path.ends_with("/resend") => {
+                let order = id_text(&house.order(best(*event, 1)));
+                let contact = format!("/v1/events/{}/orders/{order}/contact", *event);
+                house.done("PATCH", &contact, r#"{"email": "ada@buyer.example"}"#);
+                order
+            }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
             "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
             "{key_id}" if self.path.starts_with("/v1/team") => {
@@ -301,6 +308,7 @@ impl Route {
                     post("series", r#"{"every": "day", "count": 2}"#);
                 }
             }
+            "/gate/undo" | "/gate/search" => drop(house.order(best(event, 1))),
             "/resume" => post("pause", ""),
             "/reopen" => post("close", ""),
             "/unblock" => post("block", SEAT),
@@ -334,6 +342,13 @@ impl Route {
             }
             (_, "/counter/holds") => return CART.into(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
+            ("PATCH", "/orders/{order_id}/contact") => json!({ "name": "Ada" }),
+            (_, "/orders/{order_id}/tickets/{place}/transfer") => {
+                json!({ "holder": "Bo", "email": "bo@buyer.example" })
+            }
+            (_, "/orders/{order_id}/tickets/{place}/medium") => {
+                json!({ "medium": format!("band{}", fresh()) })
+            }
             (_, "/privacy") => json!({ "contact": { "keep_days": 30 } }),
             (_, "/v1/subjects/search" | "/v1/subjects/export" | "/v1/subjects/erase") => {
                 json!({ "phone": "1" })
@@ -373,6 +388,9 @@ impl Route {
                 json!({ "all": true })
             }
             (_, "/gate/redeem") => json!({ "gate": "north", "code": "x" }),
+            (_, "/gate/undo") => json!({ "ticket": "1-1" }),
+            (_, "/gate/search") => json!({ "q": "1-1" }),
+            (_, "/v1/gate/pairings") => json!({ "name": "Phone", "events": [house.event(OURS)] }),
             (_, "/gate/scans") => json!({ "scans": [] }),
             (_, "/books/close") => json!({}),
             (_, "/books/transfers") => {

@@ -11,13 +11,8 @@ impl Sale {
     /// Returns the places of the tickets whose last scan is an entry.
     pub(super) fn occupied_places(&self, tickets: &[Ticket]) -> SeatRuns {
         let is_inside = |ticket: &&Ticket| {
-            let scans = self
-                .stub(ticket.number)
-                .map_or(&[][..], |record| &record.scans);
-            scans
-                .iter()
-                .rfind(|scan| scan.counts())
-                .is_some_and(|scan| !scan.is_exit)
+            self.stub(ticket.number)
+                .is_some_and(|record| record.is_inside())
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();
         if inside.is_empty() || self.desk().fate == EventStatus::Cancelled {

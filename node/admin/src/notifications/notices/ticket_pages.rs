@@ -43,7 +43,7 @@ impl Writer<'_> {
         NoticeTicket {
             place: head.seat_words(ticket, self.tag),
             code: code.unwrap_or_default(),
-            number: TicketId::typed(head.event_id, ticket.number),
+            number: TicketId::typed(head.event_id, ticket.number, ticket.order),
             details,
             ..NoticeTicket::default()
         }

@@ -1,0 +1,162 @@
+//! Paired phones, the search by name, undone scans and the people inside.
+
+use serde_json::{Value, json};
+
+use crate::admin::ask::{Replied, until};
+use crate::admin::matrix::house::{House, OURS, moment, now_ms};
+
+fn post(house: &House, event: u64, tail: &str, body: Value) -> Value {
+    house.done(
+        "POST",
+        &format!("/v1/events/{event}/{tail}"),
+        &body.to_string(),
+    )
+}
+
+fn sell(house: &House, event: u64, quantity: u32, name: &str) -> Value {
+    let hold = post(
+        house,
+        event,
+        "counter/holds",
+        json!({ "lines": [{ "quantity": quantity }] }),
+    );
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "name": name });
+    post(house, event, "counter/orders", order)
+}
+
+fn pair(house: &House, made: &Value, device: &str) -> Replied {
+    let body = json!({ "code": made["code"], "device": device.repeat(16) });
+    house.ask("none", "POST", "/v1/gate/pair", &body.to_string())
+}
+
+#[test]
+fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
+    let house = House::start();
+    let (event, other) = (house.event(OURS), house.event(OURS));
+    house.put_on_sale(event);
+    house.done(
+        "PUT",
+        &format!("/v1/events/{event}/policy"),
+        "entry.doors = 'north'",
+    );
+    sell(&house, event, 1, "Ada");
+    let mut request = json!({ "name": "Sam", "events": [event], "doors": ["north"] });
+    let made = house.done("POST", "/v1/gate/pairings", &request.to_string());
+    assert_eq!(made["problem"], "loopback");
+    let device = |key: &Value| house.ask(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
+    assert_eq!(device(&made["code"]).status, 401);
+    let key = pair(&house, &made, "a").json()["key"].clone();
+    assert_eq!(pair(&house, &made, "a").json()["key"], key);
+    assert_eq!(pair(&house, &made, "b").status, 401);
+    assert_eq!(pair(&house, &json!({ "code": key }), "b").status, 401);
+    assert_eq!(device(&key).json()["events"].as_array().unwrap().len(), 1);
+
+    let call = |method, event: u64, tail: &str, body: Value| {
+        let body = if body.is_null() {
+            String::new()
+        } else {
+            body.to_string()
+        };
+        house.ask(
+            key.as_str().unwrap(),
+            method,
+            &format!("/v1/events/{event}/{tail}"),
+            &body,
+        )
+    };
+    let scan = |gate: &str| json!({ "gate": gate, "number": "1-1", "scan_id": 5 });
+    let undo = |gate: &str| json!({ "gate": gate, "ticket": "1-1", "scan_id": 5 });
+    assert_eq!(
+        call("POST", event, "gate/redeem", scan("North 1")).json()["passes"],
+        true
+    );
+    let upload = json!({ "scans": [{ "ticket": "x", "scan_id": 6, "at_ms": 1, "gate": "south" }] });
+    for (method, event, tail, body, status) in [
+        ("GET", other, "gate/bundle", Value::Null, 404),
+        ("GET", event, "prices", Value::Null, 403),
+        ("POST", event, "gate/redeem", scan("south"), 403),
+        ("POST", event, "gate/scans", upload, 403),
+        ("POST", event, "gate/check-out", Value::Null, 403),
+        ("POST", event, "gate/undo", undo("south"), 403),
+        ("POST", event, "gate/undo", json!({ "ticket": "1-1" }), 400),
+        ("POST", event, "gate/undo", undo("North 1"), 204),
+    ] {
+        assert_eq!(call(method, event, tail, body).status, status, "{tail}");
+    }
+    assert_eq!(call("GET", event, "gate", Value::Null).json()["entered"], 0);
+    until("the undo is audited", || {
+        house
+            .done("GET", "/v1/audit", "")
+            .to_string()
+            .contains("gate/undo")
+            .then_some(())
+    });
+
+    let key_id = made["pairing"]["key_id"].as_str().unwrap();
+    house.done("DELETE", &format!("/v1/keys/{key_id}"), "");
+    assert_eq!(
+        (device(&key).status, pair(&house, &made, "a").status),
+        (401, 401)
+    );
+
+    request["until"] = json!(moment(now_ms() + 3_000));
+    let brief = house.done("POST", "/v1/gate/pairings", &request.to_string());
+    until("the code expires", || {
+        house.done("GET", "/v1/gate/pairings", "")["pairings"][0]
+            .is_null()
+            .then_some(())
+    });
+    assert_eq!(pair(&house, &brief, "a").status, 401);
+}
+
+#[test]
+fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
+    let house = House::start();
+    let event = house.event(OURS);
+    house.put_on_sale(event);
+    let test = sell(&house, event, 1, "Tester")["tickets"][0]["typed_number"].clone();
+    for step in ["leave-test-mode", "open"] {
+        house.done("POST", &format!("/v1/events/{event}/{step}"), "");
+    }
+    for (quantity, name) in [(2, "Zoë Müller"), (1, "王小明"), (1, "王小明")] {
+        sell(&house, event, quantity, name);
+    }
+    let redeem = |by: &str, text: &str, scan_id: u64| {
+        let scan = json!({ "gate": "main", by: text, "scan_id": scan_id });
+        post(&house, event, "gate/redeem", scan)["reason"].clone()
+    };
+    let test = test.as_str().unwrap();
+    assert_eq!(redeem("number", test, 1), "invalid");
+    for (q, count) in [
+        ("uell", 2),
+        ("MULL zo", 2),
+        ("小明", 2),
+        ("2-1", 1),
+        ("-", 0),
+        (test, 0),
+    ] {
+        let found = post(&house, event, "gate/search", json!({ "q": q }));
+        assert_eq!(found["tickets"].as_array().unwrap().len(), count, "{q}");
+    }
+    assert_eq!(redeem("name", "Müller", 1), "invalid");
+    assert_eq!(redeem("name", "王小明", 1), "ambiguous");
+    let reasons = [1, 1, 2, 3].map(|scan_id| redeem("name", "mueller, zoe", scan_id));
+    assert_eq!(reasons, ["", "", "", "already_redeemed"]);
+
+    let counts = || {
+        let report = house.done("GET", &format!("/v1/events/{event}/gate"), "");
+        json!([
+            report["entered"],
+            report["inside"],
+            report["areas"][0]["inside"]
+        ])
+    };
+    assert_eq!(counts(), json!([2, 2, 2]));
+    post(&house, event, "gate/undo", json!({ "ticket": "1-2" }));
+    assert_eq!(counts(), json!([1, 1, 1]));
+    assert_eq!(
+        post(&house, event, "gate/check-out", json!({}))["checked_out"],
+        1
+    );
+    assert_eq!(counts(), json!([1, 0, null]));
+}
