@@ -1,0 +1,25 @@
+//! `PayOut`: a clerk hands a buyer the whole refund that is owed. A second attempt finds nothing owed, and is rejected.
+
+use super::service::{Served, served};
+use crate::after_sale::Creditor;
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::till::{Purpose, Tender};
+
+impl Sale {
+    pub(super) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> Served {
+        self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
+        let owed = self.debt(Creditor::Buyer { order });
+        if amount != owed || owed == 0 {
+            return Err(Rejection::AmountNotAllowed {
+                most: owed.unsigned_abs(),
+            });
+        }
+
+        self.changing = true;
+        self.set_unpaid(order, 0);
+        self.add_till_entry(tender, Purpose::Payout, order, amount.saturating_neg());
+        served()
+    }
+}

@@ -1,0 +1,113 @@
+//! Writes and reads till entries. Their amounts are measured, not passed in, so they cannot differ from the ledger.
+
+use crate::after_sale::Creditor;
+use crate::ids::{OrderId, PartnerId};
+use crate::ledger::{Account, Cause};
+use crate::price::sum;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::till::{Purpose, Tender, TillEntry, counter_of};
+
+impl Sale {
+    /// Returns an order's till entries, oldest first.
+    pub fn till_entries(&self, order: OrderId) -> std::slice::Iter<'_, TillEntry> {
+        self.case(order)
+            .map(|case| case.till.iter())
+            .unwrap_or_default()
+    }
+
+    pub fn all_till_entries(&self) -> impl Iterator<Item = &TillEntry> {
+        self.after_sale.cases.iter().flat_map(|case| &case.till)
+    }
+
+    /// Returns the number on an order's tickets, counted from 1.
+    pub fn printed_number(&self, order: OrderId) -> Option<u32> {
+        Some(self.orders.bill(order)?.sold.count().saturating_add(1))
+    }
+
+    /// Runs `work`, and records what it collects or refunds for `orders` without a provider or a voucher.
+    pub(crate) fn at_till<T>(
+        &mut self,
+        tender: &Tender,
+        purpose: Purpose,
+        orders: &[OrderId],
+        work: impl FnOnce(&mut Sale) -> Result<T, Rejection>,
+    ) -> Result<T, Rejection> {
+        let before = orders.iter().map(|&order| {
+            (
+                order,
+                self.net_collected(order),
+                self.debt(Creditor::Buyer { order }),
+            )
+        });
+        let before = Vec::from_iter(before);
+        let done = work(self)?;
+        for (order, collected, owed) in before {
+            let amount = self.net_collected(order).saturating_sub(collected);
+            if amount < 0 && tender.defers_refund {
+                self.set_unpaid(order, owed.saturating_sub(amount));
+                continue;
+            }
+            if amount < 0 {
+                self.set_unpaid(order, owed);
+            }
+            if amount != 0 || purpose == Purpose::Sale {
+                self.add_till_entry(tender, purpose, order, amount);
+            }
+        }
+        Ok(done)
+    }
+
+    fn net_collected(&self, order: OrderId) -> i64 {
+        sum(self.at_partner(order).into_iter().map(|(_, amount)| amount))
+    }
+
+    pub(crate) fn set_unpaid(&mut self, order: OrderId, unpaid: i64) {
+        let mut money = self.money_of(order);
+        money.unpaid = unpaid;
+        self.put_money(order, money);
+    }
+
+    pub(crate) fn add_till_entry(
+        &mut self,
+        tender: &Tender,
+        purpose: Purpose,
+        order: OrderId,
+        amount: i64,
+    ) {
+        let Some(partner) = self.orders.bill(order).map(|bill| bill.partner) else {
+            return;
+        };
+        self.changing = true;
+        let entry = TillEntry {
+            at_ms: self.now_ms,
+            order,
+            purpose,
+            amount,
+            tender: tender.clone(),
+        };
+        self.change_case(order, |case| {
+            case.till.reserve_exact(1);
+            case.till.push(entry);
+        });
+        // The ledger has the amount on the account of the order's partner, who never handled it.
+        if counter_of(partner) != counter_of(tender.seller) {
+            self.draft(
+                Account::Partner {
+                    partner: tender.seller,
+                },
+                amount,
+            );
+            self.draft(Account::Partner { partner }, amount.saturating_neg());
+            self.post(Cause::Transfer, order);
+        }
+    }
+
+    /// Returns the money that counters other than the partner's hold for its order.
+    pub(crate) fn at_other_counters(&self, order: OrderId, partner: PartnerId) -> i64 {
+        let others = self
+            .till_entries(order)
+            .filter(|it| counter_of(it.tender.seller) != counter_of(partner));
+        sum(others.map(|entry| entry.amount))
+    }
+}

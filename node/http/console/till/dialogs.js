@@ -1,0 +1,85 @@
+// The dialogs that open a cash session, move cash and close it.
+
+import { get, send } from "../api.js";
+import { ask } from "../ask.js";
+import { badge, segmented } from "../components.js";
+import { check, field, fill, h, input, quiet, select } from "../dom.js";
+import { money, t } from "../text.js";
+import { line } from "../tickets.js";
+import { minorUnits } from "./amount.js";
+
+/** @typedef {{currency: string, decimals: number}} Currency */
+
+const AMOUNT = { required: true, inputmode: "decimal" };
+
+/** @param {string} typed @param {Currency} of */
+function amountOf(typed, { decimals }) {
+  const minor = minorUnits(typed, decimals);
+  if (Number.isNaN(minor)) throw new Error(t("till.amount.invalid", { typed, example: (150).toFixed(decimals) }));
+  return minor;
+}
+
+/** @param {number} difference @param {Currency} of */
+export const differenceBadge = (difference, of) => (difference === 0
+  ? badge(t("till.balanced"), "good")
+  : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), of) }), "bad"));
+
+/** Returns the currency and mode of the page's event, or else of all events with prices.
+ * @param {Page} page @returns {Promise<(Currency & {test_mode: boolean})[]>} */
+async function kindsOfMoney(page) {
+  if (page.event) return [{ ...await get(`${page.path}/tariff`), test_mode: page.event.test_mode }];
+  /** @type {Api["CataloguePage"]} */
+  const { events } = await get("/v1/catalogue");
+  return events.flatMap(({ prices, test_mode }) => (prices ? [{ ...prices, test_mode }] : []));
+}
+
+/** @param {Page} page @param {() => unknown} done */
+export async function openTill(page, done) {
+  const kinds = (await kindsOfMoney(page)).filter(({ currency }) => currency).sort((a, b) => Number(a.test_mode) - Number(b.test_mode));
+  if (kinds.length === 0) throw new Error(t("till.noPrices"));
+  const codes = [...new Set(kinds.map(({ currency }) => currency))].map((code) => [code, code]);
+  ask(t("till.open"), [
+    h("div", { class: "pair" }, input(t("till.float"), "float", AMOUNT, t("till.float.hint")), field(t("column.currency"), select({ name: "currency" }, codes))),
+    input(t("till.name"), "name", { maxlength: 200 }, t("till.name.hint")),
+    kinds.some(({ test_mode }) => test_mode) && check(t("till.practice"), "test_mode", kinds[0].test_mode),
+  ], async ({ float, currency, name, test_mode }, key) => {
+    const of = kinds.find((kind) => kind.currency === currency) ?? kinds[0];
+    await send("POST", "/v1/tills", { name, currency, float: amountOf(float, of), test_mode: Boolean(test_mode) }, key);
+    done();
+  });
+}
+
+/** @param {Page} page @param {Api["TillSession"]} session */
+export const moveCash = (page, session) => ask(t("till.move"), [
+  segmented(t("till.move.direction"), "sign", [[-1, t("till.move.out")], [1, t("till.move.in")]], -1),
+  input(t("debts.amount"), "amount", AMOUNT),
+  input(t("till.note"), "note", { required: true, maxlength: 200 }, t("till.note.hint")),
+], ({ sign, amount, note }, key) =>
+  send("POST", `/v1/tills/${session.till_id}/movements`, { amount: Number(sign) * amountOf(amount, session), note }, key).then(page.reload));
+
+/** @param {Page} page @param {Api["TillSession"]} session */
+export async function closeTill(page, session) {
+  const [path, href] = [`/v1/tills/${session.till_id}`, `#/till/${session.till_id}`];
+  let { expected } = /** @type {Api["TillReport"]} */ (await get(path));
+  const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: compare });
+  const comparison = h("div", { class: "inset", role: "status" });
+  /** @returns {void} */
+  function compare() {
+    const counted = minorUnits(count.value, session.decimals);
+    fill(comparison, line(t("till.expected"), money(expected, session)),
+      line(t("till.difference"), Number.isNaN(counted) ? "–" : differenceBadge(counted - expected, session)));
+  }
+  compare();
+  ask(t("till.close"), [
+    field(t("till.counted"), count, t("till.counted.hint")), comparison,
+    input(t("till.note"), "note", { maxlength: 200 }, t("till.note.hint")), quiet(t("till.close.hint")),
+  ], async ({ counted, note }, key) => {
+    await send("POST", `${path}/close`, { counted: amountOf(counted, session), expected, note }, key).catch((error) => {
+      expected = Number(error.inTheWay?.expected ?? expected);
+      compare();
+      throw error;
+    });
+    history.replaceState(null, "", href);
+    await page.reload();
+  });
+}

@@ -1,0 +1,58 @@
+// The parts of the till that other pages show: which till gets the money, and a refund that is to be paid out.
+
+import { get, send } from "../api.js";
+import { action, ask, notify, submit } from "../ask.js";
+import { callout } from "../components.js";
+import { bar, button, field, fill, h, quiet, select } from "../dom.js";
+import { money, plainAmount, t } from "../text.js";
+import { openTill } from "./dialogs.js";
+
+export const METHODS = ["cash", "card", "transfer", "other"];
+
+/** @param {Api["TillSession"]} session @param {() => unknown} done */
+export const joinButton = ({ till_id, name }, done) =>
+  action(t("till.join", { name }), (key) => send("POST", `/v1/tills/${till_id}/join`, undefined, key).then(done));
+
+/** Says which till records the user's payments. It never delays or blocks a sale. @param {Page} page */
+export function tillNotice(page, isTest = page.event?.test_mode) {
+  const element = h("div", { class: "unprinted" });
+  /** @param {Api["TillList"]} tills */
+  function notice({ current, open }) {
+    const own = open.find(({ till_id }) => till_id === current);
+    if (own && own.test_mode === isTest) return quiet(t("till.using", { name: own.name }));
+    const others = open.filter(({ test_mode }) => test_mode === isTest).slice(0, 4);
+    return callout(own || others.length ? "warn" : "info", h("p", {}, t(own ? (isTest ? "till.using.real" : "till.using.practice") : "till.none.notice")),
+      bar(others.map((session) => joinButton(session, show)), action(t("till.open"), () => openTill(page, show))));
+  }
+  /** @returns {Promise<unknown>} */
+  const show = () => get("/v1/tills", page.signal).then((tills) => fill(element, notice(tills)), () => fill(element));
+  show();
+  return element;
+}
+
+/** Asks how a refund is paid, with the amount that is owed right now.
+ * @param {Page} page @param {string} path The order's path. @param {import("./dialogs.js").Currency} of @param {boolean} isTest */
+export async function payOut(page, path, of, isTest) {
+  /** @type {Api["RefundOwed"]} */
+  const { amount, method, number } = await get(`${path}/payout`);
+  if (amount === 0) return page.reload().then(() => notify(t("till.payout.already")));
+  const shown = { amount: money(amount, of), number: String(number) };
+  const methods = METHODS.map((one) => [one, t(`till.method.${one}`)]);
+  ask(t("till.payout.title", shown), [
+    field(t("till.method"), select({ name: "method" }, methods, method === "other" ? "cash" : method)), quiet(t("till.payout.hint")), tillNotice(page, isTest),
+  ], async (given, key) => {
+    await send("POST", `${path}/payout`, { amount, method: given.method }, key);
+    notify(t("till.payout.done", shown));
+    await page.reload();
+  }, submit(t("till.payout.confirm", shown)));
+}
+
+/** Shows the refund that an order's buyer has yet to collect. @param {{page: Page, path: string, order: Api["Case"], tariff: Api["Tariff"]}} view */
+export function refundOwed({ page, path, order, tariff }) {
+  if (!order.refund_owed) return null;
+  const amount = money(order.refund_owed, tariff);
+  const markPaid = () => ask(t("debts.paid"), quiet(t("till.markPaid.hint", { amount })),
+    (_, key) => send("POST", `${path}/refund-paid`, { amount: plainAmount(order.refund_owed, tariff) }, key).then(page.reload));
+  return callout("warn", h("p", {}, t("till.owed.order", { amount })),
+    page.may("counter:sell") && bar(action(t("till.payout"), () => payOut(page, path, tariff, page.event.test_mode)), button(t("debts.paid"), markPaid, "ghost")));
+}

@@ -1,0 +1,272 @@
+//! Cash sessions through the HTTP API. Every ticket costs 20.50.
+
+use serde_json::{Value, json};
+
+use crate::admin::ask::{self, Asked, Replied, until};
+use crate::admin::matrix::house::{House, OTHERS, OURS, best, fresh, id, id_text};
+
+const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
+
+pub fn opening() -> Value {
+    json!({ "name": format!("Window {}", fresh()), "currency": "eur", "float": 10_000, "test_mode": true })
+}
+
+/// Opens a till of partner 1's counter, and returns its ID.
+pub fn open(house: &House) -> String {
+    let clerk = Staff::new(
+        house,
+        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1 }),
+    );
+    text(&clerk.post("/v1/tills", opening())["till_id"])
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().expect("is text").to_owned()
+}
+
+struct Staff {
+    address: String,
+    key: String,
+}
+
+impl Staff {
+    fn new(house: &House, access: Value) -> Staff {
+        let key = text(&house.done("POST", "/v1/keys", &access.to_string())["key"]);
+        Staff {
+            address: house.local.nodes()[0].http_address.clone(),
+            key,
+        }
+    }
+
+    fn ask(&self, method: &'static str, path: &str, body: &str, call: &[u8]) -> Replied {
+        let asked =
+            Asked::nobody(method, path).header("authorization", &format!("Bearer {}", self.key));
+        asked
+            .header("idempotency-key", &id_text(call))
+            .body(body)
+            .send_to(&self.address)
+    }
+
+    #[track_caller]
+    fn done(&self, method: &'static str, path: &str, body: &str) -> Value {
+        let answer = self.ask(method, path, body, &id());
+        assert_eq!(answer.status, 200, "{path}: {}", answer.text());
+        answer.json()
+    }
+
+    #[track_caller]
+    fn get(&self, path: &str) -> Value {
+        self.done("GET", path, "")
+    }
+
+    #[track_caller]
+    fn post(&self, path: &str, body: Value) -> Value {
+        self.done("POST", path, &body.to_string())
+    }
+
+    fn refusal(&self, path: &str, body: Value) -> String {
+        self.ask("POST", path, &body.to_string(), &id()).problem()
+    }
+
+    /// Returns the till's path.
+    fn open(&self, opening: Value) -> String {
+        format!(
+            "/v1/tills/{}",
+            text(&self.post("/v1/tills", opening)["till_id"])
+        )
+    }
+
+    /// Sells one ticket, and returns the order's path.
+    fn sell(&self, event: u64, reference: &str, name: &str) -> String {
+        let path = format!("/v1/events/{event}");
+        let cart = self.post(
+            &format!("{path}/counter/holds"),
+            json!({ "lines": [{ "quantity": 1 }] }),
+        );
+        let order =
+            json!({ "hold_id": cart["hold_id"], "payment_reference": reference, "name": name });
+        let order = self.post(&format!("{path}/counter/orders"), order);
+        format!("{path}/orders/{}", text(&order["order_id"]))
+    }
+}
+
+fn staff(house: &House, role: &str, name: &str) -> Staff {
+    Staff::new(
+        house,
+        json!({ "role": role, "organiser": OURS, "holder": name }),
+    )
+}
+
+fn event(house: &House) -> u64 {
+    let event = house.event(OURS);
+    house.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
+    house.done("POST", &format!("/v1/events/{event}/open"), "");
+    event
+}
+
+/// Returns the clerk, the method, and the amounts taken and paid out.
+fn totals(report: &Value) -> Vec<String> {
+    let events = report["events"].as_array().unwrap().iter();
+    let rows = events.flat_map(|event| event["totals"].as_array().unwrap());
+    let mut rows = Vec::from_iter(rows.map(|it| {
+        format!(
+            "{} {} {} {}",
+            text(&it["clerk"]),
+            text(&it["method"]),
+            it["taken"],
+            it["paid_out"]
+        )
+    }));
+    rows.sort();
+    rows
+}
+
+#[test]
+fn session_counts_the_cash_of_its_clerks_across_events() {
+    let house = House::start();
+    let (ann, bob, manager) = (
+        staff(&house, "box-office", "Ann"),
+        staff(&house, "box-office", "Bob"),
+        staff(&house, "organiser", "Max"),
+    );
+    let (first, second, till) = (event(&house), event(&house), ann.open(opening()));
+    ann.sell(first, "Cash", "");
+    ann.sell(second, "card 4411", "");
+    bob.sell(first, "cash", "");
+    manager.post(&format!("{till}/join"), json!({}));
+    manager.sell(second, "cash", "");
+    ann.post(
+        &format!("{till}/movements"),
+        json!({ "amount": -5_000, "note": "Safe" }),
+    );
+
+    assert_eq!(
+        totals(&bob.get(&till)),
+        ["Ann card 2050 0", "Ann cash 2050 0", "Max cash 2050 0"]
+    );
+    assert_eq!(totals(&bob.get("/v1/takings")), ["Bob cash 2050 0"]);
+    assert_eq!(totals(&manager.get("/v1/takings")).len(), 4);
+    assert!(totals(&manager.get("/v1/takings?until=2020-01-01")).is_empty());
+    let close = format!("{till}/close");
+    for access in [
+        json!({ "role": "organiser", "organiser": OTHERS }),
+        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1 }),
+    ] {
+        let outsider = Staff::new(&house, access);
+        assert_eq!(outsider.get("/v1/tills")["open"], json!([]));
+        assert!(totals(&outsider.get("/v1/takings")).is_empty());
+        assert_eq!(
+            outsider.refusal(&close, json!({ "counted": 0 })),
+            "UNKNOWN_TILL"
+        );
+    }
+
+    assert_eq!(ann.refusal(&close, json!({ "counted": -1 })), "BAD_REQUEST");
+    assert_eq!(
+        ann.refusal(&close, json!({ "counted": 1, "expected": 7_050 })),
+        "TILL_CHANGED"
+    );
+    assert_eq!(
+        ann.post(&close, json!({ "counted": 9_099, "expected": 9_100 }))["difference"],
+        -1
+    );
+    assert_eq!(
+        ann.refusal(&close, json!({ "counted": 9_100 })),
+        "TILL_CHANGED"
+    );
+
+    let real = ann.open(json!({ "currency": "EUR", "float": 0 }));
+    ann.sell(first, "cash", "");
+    assert_eq!(ann.get(&till)["expected"], 9_100);
+    let report = ann.get(&real);
+    assert_eq!(
+        [
+            &report["expected"],
+            &report["not_counted"][0]["totals"][0]["taken"]
+        ],
+        [0, 2_050]
+    );
+}
+
+#[test]
+fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
+    let house = House::start();
+    let (ann, event) = (staff(&house, "box-office", "Ann"), event(&house));
+    let order = ann.sell(event, "cash", "Ada");
+    let till = ann.open(opening());
+    ann.sell(event, "card", "Zoë");
+    let of_agency = format!(
+        "/v1/events/{event}/orders/{}/payout",
+        id_text(&house.order(best(event, 1)))
+    );
+    house.done(
+        "POST",
+        &format!("/v1/events/{event}/cancel"),
+        r#"{"name": "Aida"}"#,
+    );
+    until("all orders are refunded", || {
+        (ann.get(&of_agency)["amount"] == 2_050).then_some(())
+    });
+    assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 4_100);
+    let kiosk = Staff::new(
+        &house,
+        json!({ "role": "box-office", "organiser": OURS, "partner_id": 1, "all_orders": false }),
+    );
+    assert_eq!(kiosk.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
+
+    let (payout, cash, call) = (
+        format!("{order}/payout"),
+        json!({ "amount": 2_050, "method": "cash" }),
+        id(),
+    );
+    let pay = || ann.ask("POST", &payout, &cash.to_string(), &call).status;
+    assert_eq!(pay(), 200);
+    assert_eq!(ann.refusal(&payout, cash.clone()), "AMOUNT_NOT_ALLOWED");
+    ann.post(&of_agency, cash.clone());
+    assert_eq!(
+        ann.post(&format!("{till}/close"), json!({ "counted": 5_900 }))["difference"],
+        0
+    );
+    assert_eq!(
+        pay(),
+        200,
+        "a retry after the closing gets its first answer"
+    );
+
+    let left = ann.get("/v1/refunds-owed")["events"][0]["refunds"].take();
+    assert_eq!([&left[0]["name"], &left[0]["method"]], ["Zoë", "card"]);
+    assert_eq!(
+        ann.get(&till)["events"][0]["reconciliation"],
+        json!({ "these_takings": -2_050, "other_takings": 2_050, "refunds_owed": 2_050, "outside_tills": 0, "ledger": -2_050 })
+    );
+}
+
+#[test]
+fn every_node_reports_the_takings_of_events_that_it_lacks() {
+    let created = ask::post(
+        "/v1/events?name=Tosca&test_mode=true&dedupe=true&organiser=Tills",
+        super::HALL,
+    )
+    .send(0);
+    let event = created.json()["event_id"].as_u64().unwrap();
+    let key = ask::post("/v1/keys", r#"{"role": "organiser", "organiser": "Tills"}"#)
+        .send(0)
+        .json();
+    let nodes = super::CLUSTER.nodes().iter();
+    let nodes = Vec::from_iter(nodes.map(|node| Staff {
+        address: node.http_address.clone(),
+        key: text(&key["key"]),
+    }));
+    let till = nodes[0].open(opening());
+    for node in &nodes {
+        until("the node knows the till", || {
+            (node.ask("GET", &till, "", &id()).status == 200).then_some(())
+        });
+    }
+    nodes[0].done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
+    nodes[0].done("POST", &format!("/v1/events/{event}/open"), "");
+    nodes[1].sell(event, "cash", "");
+    for node in &nodes {
+        assert_eq!(node.get(&till)["expected"], 12_050);
+    }
+}
