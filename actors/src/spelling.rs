@@ -67,8 +67,8 @@ impl Speller {
                 change.wishes = Some(&options);
             }
             Command::Service(service) => match &mut **service {
-                Service::HoldHouseSeats { options, .. } => {
-                    **options = self.options(sale, options)?
+                Service::HoldAtCounter { cart, .. } => {
+                    cart.options = self.options(sale, &cart.options)?
                 }
                 other => respell_service(sale, request.partner, other, record)?,
             },
@@ -178,10 +178,7 @@ fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
-        kind => matches!(
-            kind,
-            ChangeHold | HoldHouseSeats | DescribeOrder | JoinGroup
-        ),
+        kind => matches!(kind, ChangeHold | HoldAtCounter | DescribeOrder | JoinGroup),
     })
 }
 

@@ -13,6 +13,7 @@ mod certificates;
 mod check_in;
 mod checklist;
 mod controls;
+mod counter;
 mod forms;
 mod halls;
 mod hop;
@@ -37,6 +38,7 @@ mod shop_hosting;
 mod sites;
 mod team;
 mod terms;
+mod till;
 mod top;
 
 use std::sync::LazyLock;

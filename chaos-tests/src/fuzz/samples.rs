@@ -366,7 +366,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::waiting())
                     .chain(services::attendance())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
-                    .chain([services::house_seats()]),
+                    .chain(services::counter_sales()),
             );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))

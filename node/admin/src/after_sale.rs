@@ -23,7 +23,7 @@ use crate::order_details::WholeOrder;
 use crate::payments::ROWS_MAX;
 
 /// Returns the key of one step of a call that sends several commands.
-pub(crate) fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
+pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
     IdempotencyKey(key.0 ^ u128::from(step) << 56 ^ 0x005e_71ce_0ff1_ce00)
 }
 
@@ -38,7 +38,7 @@ impl Admin {
     }
 
     /// Returns this node's replica once it is known to have everything that was acknowledged.
-    pub(crate) async fn proved(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub async fn proved(&self, event_id: u64) -> Answer<SaleHandle> {
         let replica = self.leading_replica(event_id)?;
         replica
             .prove()
@@ -47,7 +47,7 @@ impl Admin {
         Ok(replica)
     }
 
-    pub(crate) async fn look<T: Send + 'static>(
+    pub async fn look<T: Send + 'static>(
         &self,
         replica: &SaleHandle,
         look: impl FnOnce(&Sale, u64) -> T + Send + 'static,
@@ -67,7 +67,7 @@ impl Admin {
         self.look(&self.proved(event_id).await?, look).await
     }
 
-    pub(crate) async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
+    pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
         let layout = replica
             .layout()
             .await
@@ -76,7 +76,7 @@ impl Admin {
         Ok(map.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?)
     }
 
-    pub(crate) async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
+    pub async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
         let whole = self
             .report(event_id, move |sale, _| WholeOrder::of(sale, order))
             .await?;

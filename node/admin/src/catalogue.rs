@@ -106,7 +106,7 @@ impl Admin {
         Ok(performance.ok_or_else(|| Problem::unknown_event(event_id))?)
     }
 
-    pub(crate) fn zone(&self, event_id: u64) -> Zone {
+    pub fn zone(&self, event_id: u64) -> Zone {
         self.performance(event_id).unwrap_or_default().zone
     }
 

@@ -34,7 +34,7 @@ pub(crate) const OPERATOR: PartnerId = PartnerId(0);
 pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
 
 /// The answer to a command that was carried out, and the seats it was about.
-pub(crate) struct Carried {
+pub struct Carried {
     pub applied: responses::Applied,
     pub seats: SeatRuns,
 }
@@ -51,7 +51,7 @@ impl Admin {
     }
 
     /// Has the event's sale decide a command; says which seats it was about, too.
-    pub(crate) async fn carry_out(
+    pub async fn carry_out(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -99,7 +99,7 @@ impl Admin {
         Ok(self.with_places(released).await)
     }
 
-    pub(crate) async fn command_as(
+    pub async fn command_as(
         &self,
         (partner, channel): (PartnerId, ChannelId),
         event_id: u64,
@@ -164,7 +164,7 @@ impl Admin {
         }
     }
 
-    pub(crate) async fn decide(
+    pub async fn decide(
         &self,
         event_id: u64,
         key: IdempotencyKey,

@@ -63,7 +63,7 @@ impl Admin {
     }
 
     /// Refuses what older versions of onsale cannot read, as long as a node may go back to one.
-    pub(crate) fn must_have_reached(&self, level: Level) -> Result<(), Problem> {
+    pub fn must_have_reached(&self, level: Level) -> Result<(), Problem> {
         let reached = self.parts.cluster.map().log_level();
         if reached >= level {
             return Ok(());

@@ -11,7 +11,7 @@ use crate::refusals::map_failed;
 
 const LEVEL: cluster::level::Level = 3;
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
-pub(crate) const SELLER: (PartnerId, ChannelId) = (PartnerId(60_001), NO_CHANNEL);
+pub(crate) const SELLER: (PartnerId, ChannelId) = (domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
 
 pub(crate) fn partner() -> Partner {
     Partner {
@@ -30,7 +30,7 @@ impl Admin {
     }
 
     /// Adds the partner before its first sale, so that reports can name it.
-    pub(crate) async fn add_house_box_office(&self, by: &Operator) -> Answer<()> {
+    pub async fn add_house_box_office(&self, by: &Operator) -> Answer<()> {
         let cluster = &self.parts.cluster;
         if by.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
             cluster

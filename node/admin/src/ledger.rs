@@ -23,7 +23,7 @@ use crate::check_in::LOOKED_AT;
 use crate::commands::OPERATOR;
 use crate::payments::ROWS_MAX;
 
-pub(crate) async fn apart<T: Send + 'static>(
+pub async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
     let done = tokio::task::spawn_blocking(work).await;

@@ -25,14 +25,14 @@ pub enum Subject {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct OrderScope {
+pub struct OrderScope {
     pub(crate) partner: PartnerId,
     /// `None` if each event's policy decides.
     all_orders: Option<bool>,
 }
 
 impl OrderScope {
-    fn is_confined(self, sale: &Sale) -> bool {
+    pub fn is_confined(self, sale: &Sale) -> bool {
         let seller = sale.policy().seller(self.partner);
         let is_in_house = seller.is_none_or(|seller| seller.kind == SellerKind::Site);
         !self.all_orders.unwrap_or(is_in_house)
@@ -73,7 +73,7 @@ impl OrderScope {
 
 impl Admin {
     /// Returns `None` for roles whose permissions apply to all partners.
-    pub(crate) fn order_scope(&self, by: &Operator) -> Option<OrderScope> {
+    pub fn order_scope(&self, by: &Operator) -> Option<OrderScope> {
         by.role.is_clerk().then(|| {
             let map = self.parts.cluster.map();
             let stated = map
@@ -102,7 +102,7 @@ impl Admin {
     }
 
     /// Returns the only partner whose orders the caller may list in an event or, without one, in every event.
-    pub(crate) async fn confined_to(
+    pub async fn confined_to(
         &self,
         scope: Option<OrderScope>,
         event_id: Option<u64>,

@@ -48,7 +48,7 @@ fn problem(failure: SearchFailure) -> Problem {
 }
 
 impl Admin {
-    pub(crate) fn sight(&self, event_id: u64) -> Decryptor {
+    pub fn sight(&self, event_id: u64) -> Decryptor {
         Decryptor::clear(self.parts.place.master_file(), event_id)
     }
 
@@ -70,7 +70,7 @@ impl Admin {
     }
 
     /// Seals a person, unless the event would refuse this node's key.
-    pub(crate) async fn seal(
+    pub async fn seal(
         &self,
         event_id: u64,
         partner: PartnerId,
@@ -87,7 +87,7 @@ impl Admin {
     }
 
     /// Returns once the log has it that personal data is shown.
-    pub(crate) async fn note_reading(&self, event_id: u64, reading: Reading) -> Answer<()> {
+    pub async fn note_reading(&self, event_id: u64, reading: Reading) -> Answer<()> {
         let numbers = Vec::new();
         let note = Service::NoteReading { reading, numbers };
         self.serve(event_id, IdempotencyKey(0), note)

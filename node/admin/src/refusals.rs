@@ -38,7 +38,7 @@ impl Admin {
         }
     }
 
-    pub(crate) fn read_failed(&self, failure: ReadFailure) -> Refusal {
+    pub fn read_failed(&self, failure: ReadFailure) -> Refusal {
         match failure {
             ReadFailure::Frozen => Problem::new(
                 Reason::SaleFrozen,
@@ -213,6 +213,9 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded => Reason::Conflict,
         MapRejection::HallChanged => Reason::HallChanged,
         MapRejection::HallQuotaExceeded => Reason::HallQuotaExceeded,
+        MapRejection::TillAlreadyOpen => Reason::AlreadyExists,
+        MapRejection::TillClosed => Reason::TillChanged,
+        MapRejection::TillLimitReached => Reason::Conflict,
         MapRejection::TooLarge => Reason::TooLarge,
         MapRejection::NodeInUse
         | MapRejection::EpochMoved

@@ -159,7 +159,7 @@ pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
 }
 
 /// A refusal that counts a seat from 0 says what is printed on it, too.
-pub(crate) fn with_name(problem: Problem, map: &SeatMap) -> Problem {
+pub fn with_name(problem: Problem, map: &SeatMap) -> Problem {
     let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;

@@ -25,7 +25,7 @@ use crate::refusals::{armed, map_failed, named, room_fault, times_fault};
 
 impl Admin {
     /// The replica that leads the event's sale.
-    pub(crate) fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let entry = self.entry(event_id)?;
         let cluster = &self.parts.cluster;
         match self.parts.place.placed(SaleId(event_id)) {

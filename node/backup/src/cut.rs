@@ -174,12 +174,14 @@ impl Seen {
             {
                 self.wishes.insert((event, ask.hold), wishes.clone());
             }
-            if record::kind_number(bytes) == CommandKind::HoldHouseSeats as u8
+            if record::kind_number(bytes) == CommandKind::HoldAtCounter as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::Service(service) = request.command
-                && let Service::HoldHouseSeats { hold, options, .. } = *service
+                && let Service::HoldAtCounter { hold, cart } = *service
             {
-                self.wishes.insert((event, hold), *options);
+                for hold in cart.replaces.into_iter().chain([hold]) {
+                    self.wishes.insert((event, hold), cart.options.clone());
+                }
             }
             if record::kind_number(bytes) == CommandKind::ChangeHold as u8
                 && let Ok(request) = record::decode(bytes, &mut scratch)

@@ -2,11 +2,12 @@
 
 use actix_web::HttpResponse;
 use domain::command::Command;
-use domain::ids::OrderId;
+use domain::ids::{HoldId, OrderId};
 use onsale_api::problem::Problem;
-use onsale_api::requests::{self, CounterHold, CounterOrder, Holder, Rehearsal};
-use onsale_api::responses::{Cart, PrintedOrder, Tariff};
+use onsale_api::requests::{self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve};
+use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff};
 use onsale_auth::role::Right::*;
+use onsale_house::{counter, reservations};
 
 use crate::call::Call;
 use crate::policy::needs;
@@ -27,6 +28,13 @@ pub fn rows(rows: &mut RouteTable) {
         .takes::<CounterOrder>().answers::<PrintedOrder>()
         .says("Confirms a hold that was paid at the box office and returns its tickets. The order \
              ID is the idempotency key.");
+    rows.put("/v1/events/{event_id}/holds/{hold_id}/reservation", needs(SellAtCounter), reserve)
+        .takes::<Reserve>()
+        .says("Keeps a counter hold under a name until it is collected, or changes its name and \
+             deadline. Sell or release it like any hold.");
+    rows.get("/v1/events/{event_id}/reservations", needs(SellAtCounter), list_reservations)
+        .answers::<Reservations>()
+        .says("Lists the reservations that are waiting for collection, by name.");
     rows.get("/v1/events/{event_id}/orders/{order_id}/tickets", needs(SellAtCounter), print)
         .answers::<PrintedOrder>()
         .says("Returns an order's tickets with their codes.");
@@ -47,7 +55,7 @@ fn order(call: &Call) -> Result<OrderId, Problem> {
     requests::id("order_id", call.text("order_id")).map(OrderId)
 }
 
-fn place(call: &Call) -> Result<u16, Problem> {
+pub(crate) fn place(call: &Call) -> Result<u16, Problem> {
     let place = call.number::<u16>("place")?.checked_sub(1);
     place.ok_or_else(|| Problem::bad_request("place: must be 1 or more"))
 }
@@ -59,20 +67,32 @@ async fn tariff(call: Call) -> Response {
 }
 
 async fn hold(call: Call) -> Response {
-    let (key, by) = (call.key, call.operator()?);
-    let body = call.json::<CounterHold>()?;
-    let house_seats = body.house_seats;
-    let request = body.into_request(call.number("event_id")?, key)?;
-    call.answer(
-        move |admin| async move { admin.hold_at_counter(&by, key, request, house_seats).await },
-    )
-    .await
+    let (event_id, key, by) = (call.number("event_id")?, call.key, call.operator()?);
+    let asked: CounterHold = call.json()?;
+    call.answer(move |admin| async move { counter::hold(&admin, &by, event_id, key, asked).await })
+        .await
 }
 
 async fn sell(call: Call) -> Response {
     let (event_id, key, by) = (call.number("event_id")?, call.key, call.operator()?);
-    let asked = call.json::<CounterOrder>()?.into_domain()?;
-    call.answer(move |admin| async move { admin.sell_at_counter(&by, event_id, key, asked).await })
+    let asked: CounterOrder = call.json()?;
+    call.answer(move |admin| async move { counter::sell(&admin, &by, event_id, key, asked).await })
+        .await
+}
+
+async fn reserve(call: Call) -> Response {
+    let (event_id, key, by) = (call.number("event_id")?, call.key, call.operator()?);
+    let hold = HoldId(requests::id("hold_id", call.text("hold_id"))?);
+    let asked: Reserve = call.json()?;
+    call.done(move |admin| async move {
+        reservations::reserve(&admin, &by, (event_id, hold), key, asked).await
+    })
+    .await
+}
+
+async fn list_reservations(call: Call) -> Response {
+    let (event_id, by) = (call.number("event_id")?, call.operator()?);
+    call.answer(move |admin| async move { reservations::list(&admin, &by, event_id).await })
         .await
 }
 

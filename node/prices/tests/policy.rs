@@ -2,6 +2,7 @@
 
 mod baskets;
 mod contacts;
+mod counter;
 mod delivery;
 mod entry;
 mod exchanges;

@@ -76,7 +76,30 @@ impl Sale {
             return self.change_delivery(old, change);
         }
         self.check_on_sale(Way::Purchase, [], self.now_ms)?;
+        let request = Request {
+            channel: old.channel,
+            ..request.clone()
+        };
+        self.replace_contents(&old, changes, |sale, old_price| {
+            let pick = |sale: &mut Sale, ask: &PlaceHold<'_>| {
+                sale.pick_instead(&request, ask, &old, old_price, change.by_post)
+            };
+            let ask = change.ask(old.buyer);
+            if sale.may_lack_entry(sale.now_ms) {
+                sale.with_open_entry(&ask, sale.now_ms, pick)
+            } else {
+                pick(sale, &ask)
+            }
+        })
+    }
 
+    /// Gives a hold what `pick` finds while its own seats and discounts are available. `pick` gets its old price.
+    pub(super) fn replace_contents(
+        &mut self,
+        old: &Hold,
+        changes: &mut Vec<Change>,
+        pick: impl FnOnce(&mut Sale, Option<&Price>) -> Result<(Picked, Option<NewPrice>), Rejection>,
+    ) -> Result<Done, Rejection> {
         // Unlike other commands, this one checks on a changed sale, and a refusal undoes the change.
         self.changing = true;
         let owner = self.seating.buyer(old.partner, old.buyer);
@@ -85,20 +108,7 @@ impl Sale {
             .orders
             .prices_mut()
             .and_then(|prices| prices.give_back(old.id, owner));
-        let request = Request {
-            channel: old.channel,
-            ..request.clone()
-        };
-        let pick = |sale: &mut Sale, ask: &PlaceHold<'_>| {
-            sale.pick_instead(&request, ask, &old, old_price.as_deref(), change.by_post)
-        };
-        let ask = change.ask(old.buyer);
-        let picked = if self.may_lack_entry(self.now_ms) {
-            self.with_open_entry(&ask, self.now_ms, pick)
-        } else {
-            pick(self, &ask)
-        };
-        let (picked, price) = match picked {
+        let (picked, price) = match pick(self, old_price.as_deref()) {
             Ok(picked) => picked,
             Err(rejection) => {
                 self.seating.put_back(lifted, None);

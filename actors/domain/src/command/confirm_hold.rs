@@ -1,4 +1,4 @@
-//! `ConfirmHold`: the hold becomes an order. In every phase but announced: a hold is a promise, also
+//! `ConfirmHold`: the hold becomes an order. In every phase: a hold is a promise, also
 //! after the sale was paused or closed. The promise ends when the event is cancelled or entry has ended.
 
 use crate::change::{Change, Fact, SeatState};

@@ -18,9 +18,11 @@ use std::sync::Arc;
 
 use crate::bugs::{Bug, planted};
 use crate::id_table::{IdTable, Slab};
-use crate::ids::{ChannelId, HoldId, OrderId};
+use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
 use crate::orders::PriceList;
-use crate::price::{Basket, List, Price, PurchaseOptions, Scratch, Spot, Step, Stock, Unpriced};
+use crate::price::{
+    Basket, List, Paid, Price, PurchaseOptions, Scratch, Spot, Step, Stock, TICKETS_MAX, Unpriced,
+};
 use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
@@ -357,6 +359,30 @@ impl Prices {
             }),
             _ => Ok(NewPrice(price)),
         }
+    }
+
+    /// Prices tickets at 0, without rules or fees. `heads` are in the order of the types in `options`.
+    pub(crate) fn complimentary(
+        &self,
+        options: &PurchaseOptions,
+        heads: &[SeatRef],
+        now_ms: u64,
+    ) -> Result<NewPrice, Rejection> {
+        if heads.len() > TICKETS_MAX {
+            return Err(Rejection::TooManySeats {
+                asked: heads.len() as u32,
+                max: TICKETS_MAX as u32,
+            });
+        }
+        let list = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
+        let mut kinds = Vec::from_iter(heads.iter().zip(list.kinds(options, heads.len())?));
+        kinds.sort_by_key(|(head, _)| **head);
+        let tickets = kinds.into_iter().map(|(_, kind)| Paid::new(kind, 0));
+        Ok(NewPrice(list.price_plainly(
+            self.version(),
+            now_ms,
+            tickets.collect(),
+        )))
     }
 
     /// Keeps the price with its hold, and reserves what it has of the rules.

@@ -3,7 +3,7 @@
 use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
-use crate::command::{Command, Request, Retry};
+use crate::command::{Command, Request, Retry, Service};
 use crate::digest::mix;
 use crate::digest_words::rejection_words;
 use crate::idempotency::Recall;
@@ -128,9 +128,12 @@ impl Sale {
 
     /// Returns whether a payment was certainly not taken before, however old its key is: its hold is still there.
     fn is_certainly_unpaid(&self, request: &Request<'_>) -> bool {
-        match request.command {
+        match &request.command {
             Command::ConfirmHold { hold, .. } => {
-                self.level >= 2 && self.seating.hold(hold).is_some()
+                self.level >= 2 && self.seating.hold(*hold).is_some()
+            }
+            Command::Service(service) => {
+                matches!(**service, Service::SellAtCounter { hold, .. } if self.seating.hold(hold).is_some())
             }
             _ => false,
         }

@@ -19,6 +19,8 @@ use crate::sale::Sale;
 pub(crate) enum Way {
     /// Takes available places: a hold, a lease, an exchange for named seats, or a late payment.
     Purchase,
+    /// A purchase of complimentary tickets or house seats, which is also possible before the sale opens.
+    House,
     /// Turns a hold into an order. A hold is a promise, so it outlasts a pause and the close.
     Checkout,
     /// Offers, lists or buys a ticket that was sold before.
@@ -52,7 +54,8 @@ impl Sale {
     fn check_while_not_open(&self, way: Way, phase: Phase) -> Result<(), Rejection> {
         let is_cancelled = self.desk().fate == EventStatus::Cancelled;
         match way {
-            Way::Purchase => Err(Rejection::NotOnSale { phase }),
+            Way::House if phase == Phase::Announced => Ok(()),
+            Way::Purchase | Way::House => Err(Rejection::NotOnSale { phase }),
             _ if self.level < 3 => Ok(()),
             Way::Checkout | Way::Resale if is_cancelled => Err(Rejection::EventCancelled),
             Way::Checkout => Ok(()),

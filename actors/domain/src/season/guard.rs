@@ -88,6 +88,9 @@ impl Sale {
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
             NoteReversal { .. } => Ok(()),
+            // Their quotes need the same checks, so they make them themselves.
+            RefundAtCounter { .. } | Rebook { .. } => Ok(()),
+            ExchangeAtCounter { ask } => self.check_unclaimed(ask.new_order),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
             PayOut { .. } => Ok(()),
             SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
@@ -124,7 +127,7 @@ impl Sale {
         }
     }
 
-    fn check_unpinned_order(&self, order: OrderId) -> Result<(), Rejection> {
+    pub(crate) fn check_unpinned_order(&self, order: OrderId) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
             _ => Ok(()),
@@ -132,7 +135,7 @@ impl Sale {
     }
 
     /// Refuses the id of a purchase under way for any other order.
-    fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
+    pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_unpinned_order(order)
             .map_err(|_| Rejection::OrderIdInUse)
     }

@@ -33,6 +33,12 @@ impl Earmark {
     pub(crate) fn hold(&self) -> &Hold {
         &self.hold
     }
+
+    /// Lets another partner sell a hold that has no buyer, and so counts towards nobody's limit.
+    pub(crate) fn sold_by(mut self, partner: PartnerId) -> Earmark {
+        self.hold.partner = partner;
+        self
+    }
 }
 
 /// The two parts of a hold that loses some of its seats.
@@ -66,6 +72,22 @@ impl Seating {
     pub(crate) fn holds(&self) -> impl Iterator<Item = &Hold> {
         let sequence = self.deadlines.sequence().into_iter();
         sequence.filter_map(|(_, id)| self.hold(id))
+    }
+
+    /// Returns the selected holds, sorted by ID.
+    pub(crate) fn holds_where(&self, selects: impl Fn(&Hold) -> bool) -> Vec<&Hold> {
+        let all = self.holds.iter().map(|kept| &kept.hold);
+        let mut selected = Vec::from_iter(all.filter(|hold| selects(hold)));
+        selected.sort_unstable_by_key(|hold| hold.id);
+        selected
+    }
+
+    /// Returns whether a hold lives longer than its channel can ask for.
+    pub(crate) fn is_overlong(&self, hold: &Hold) -> bool {
+        let (_, life_max_ms) = self.hold_times(hold.channel);
+        // The rules may have been tightened since it was placed.
+        let life_max_ms = life_max_ms.max(crate::rules::SaleRules::default().hold_life_max_ms);
+        hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(life_max_ms)
     }
 
     /// Returns when the next hold expires, log time in Unix milliseconds.

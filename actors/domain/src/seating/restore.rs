@@ -15,9 +15,13 @@ impl Seating {
     /// Adds a hold, if it may be there at `now_ms` and its seats are its own.
     pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let may_be_reservation =
+            self.level >= 3 && hold.buyer.0 == 0 && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
         let is_timely = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
-            && (life_ms <= u64::from(u32::MAX) || hold.deadline_ms == crate::bounds::PINNED_MS);
+            && (life_ms <= u64::from(u32::MAX)
+                || may_be_reservation
+                || hold.deadline_ms == crate::bounds::PINNED_MS);
         let fits = is_timely
             && !self.holds.contains(hold.id.0)
             && self.claim(&hold.seats, SeatState::Held);

@@ -171,17 +171,22 @@ pub(super) fn waiting() -> [Service; 4] {
     ]
 }
 
-pub(super) fn house_seats() -> Service {
-    let places = vec![SeatRun {
-        section: 0,
-        count: 1,
-        first: 12,
-    }];
-    Service::HoldHouseSeats {
-        hold: HoldId(51),
-        places,
-        options: Box::default(),
-    }
+#[rustfmt::skip] // A table.
+pub(super) fn counter_sales() -> [Service; 3] {
+    use domain::command::{CategoryChoice, CounterCart, HoldLine};
+
+    let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let lines = vec![
+        HoldLine::Seats { count: 1 },
+        HoldLine::BestAvailable { quantity: 2, category: CategoryChoice::Exactly(1), section_count: 0, accessible: false, split: true },
+        HoldLine::General { section: 1, quantity: 3 },
+    ];
+    let (hold, seats) = (HoldId(51), vec![domain::ids::SeatRef { section: 0, seat: 12 }]);
+    [
+        Service::HoldAtCounter { hold, cart: Box::new(CounterCart { lines, seats, takes_house_seats: true, ..Default::default() }) },
+        Service::ReserveHold { hold, until_ms: 1 << 47, contact },
+        Service::SellAtCounter { hold, order: OrderId(52), payment: Default::default(), contact: None, tender: Default::default() },
+    ]
 }
 
 #[rustfmt::skip] // A table.

@@ -26,6 +26,11 @@ pub struct CounterHold {
     /// Allows seats that are blocked with a reason. They are blocked again if the hold ends unsold, or after a refund.
     #[serde(default)]
     pub house_seats: bool,
+    /// Makes every ticket free of charge, without fees. Promo codes are ignored.
+    #[serde(default)]
+    pub complimentary: bool,
+    /// The ID of a hold or reservation that gets these lines instead of its own. If it has ended, a new hold is placed.
+    pub replaces: Option<String>,
 }
 
 /// Tickets of one type. Specify either `seats` or `quantity`.
@@ -47,7 +52,11 @@ struct CounterLine {
 pub struct CounterOrder {
     hold_id: String,
     /// How the buyer paid, such as cash or the number of a card receipt.
-    payment_reference: String,
+    pub payment_reference: String,
+    /// The total that the buyer was told, in minor units. If the hold has another, the sale is refused.
+    pub total: Option<i64>,
+    /// The cash that the buyer handed over, in minor units. The receipt shows it with the change.
+    pub tendered: Option<i64>,
     /// The buyer's name, which staff can search for.
     #[serde(default)]
     name: String,
@@ -57,6 +66,20 @@ pub struct CounterOrder {
     /// The seller's customer number for the buyer, used to export and erase personal data.
     #[serde(default)]
     subject: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Reserve {
+    /// The name under which the tickets are collected.
+    name: String,
+    /// The email address that receives the tickets once they are paid.
+    #[serde(default)]
+    email: String,
+    #[serde(default)]
+    phone: String,
+    /// When uncollected seats are released. Without an offset, it is the venue's time.
+    pub until: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -165,14 +188,7 @@ impl CounterOrder {
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
-        let mail = personal("email", &self.mail)?;
-        if !mail.is_empty()
-            && let Err(why) = units::email::to_ascii(&mail)
-        {
-            return Err(Problem::bad_request(format!(
-                "email: {mail:?} is not a valid email address: {why}"
-            )));
-        }
+        let mail = email(&self.mail)?;
         let contact = Person {
             subject: personal("subject", &self.subject)?,
             name: personal("name", &self.name)?,
@@ -180,6 +196,26 @@ impl CounterOrder {
             ..Person::default()
         };
         Ok((HoldId(id("hold_id", &self.hold_id)?), payment, contact))
+    }
+}
+
+impl Reserve {
+    pub fn person(&self) -> Result<Person, Problem> {
+        text("name", self.name.trim(), true)?;
+        let phone = personal("phone", &self.phone)?;
+        if !phone.is_empty()
+            && let Err(why) = units::phone::read(&phone)
+        {
+            return Err(Problem::bad_request(format!(
+                "phone: must be a phone number such as +44 7700 900123, but {why}"
+            )));
+        }
+        Ok(Person {
+            name: personal("name", &self.name)?,
+            mail: email(&self.email)?,
+            phone,
+            ..Person::default()
+        })
     }
 }
 
@@ -202,4 +238,16 @@ fn personal(field: &str, given: &str) -> Result<String, Problem> {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }
     Ok(given.trim().into())
+}
+
+fn email(given: &str) -> Result<String, Problem> {
+    let mail = personal("email", given)?;
+    if !mail.is_empty()
+        && let Err(why) = units::email::to_ascii(&mail)
+    {
+        return Err(Problem::bad_request(format!(
+            "email: {mail:?} is not a valid email address: {why}"
+        )));
+    }
+    Ok(mail)
 }

@@ -19,6 +19,22 @@ pub struct Cart {
     pub unused_codes: Vec<UnusedCode>,
 }
 
+#[derive(Default, Serialize, JsonSchema)]
+pub struct Reservations {
+    pub reservations: Vec<Reservation>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct Reservation {
+    /// Empty after an erasure.
+    pub name: String,
+    pub email: String,
+    pub phone: String,
+    /// The promo codes to send again with a change of the cart.
+    pub codes: Vec<String>,
+    pub cart: Cart,
+}
+
 #[derive(Serialize, JsonSchema)]
 pub struct CartPlace {
     pub section: u16,

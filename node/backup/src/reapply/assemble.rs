@@ -185,9 +185,11 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
         if hold.deadline_ms != PINNED_MS {
             // One that is overdue expires with the next command, and its payment lapses as usual.
             hold.deadline_ms = hold.deadline_ms.max(state.now_ms + 1);
-            hold.placed_at_ms = hold
-                .placed_at_ms
-                .max(hold.deadline_ms.saturating_sub(u32::MAX.into()));
+            hold.placed_at_ms = hold.placed_at_ms.max(
+                hold.deadline_ms
+                    .saturating_sub(u32::MAX.into())
+                    .min(state.now_ms),
+            );
         }
         state
             .prices

@@ -3,11 +3,11 @@
 use domain::after_sale::OCCUPIED;
 use domain::command::{Command, Service};
 use domain::ids::{HoldId, SeatRef};
-use domain::outcome::SeatRun;
-use domain::price::{PurchaseOptions, TicketChoice, Word};
+use domain::price::{TicketChoice, Word};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 
+use crate::policy::counter;
 use crate::policy::house::{House, Want};
 
 fn seat(seat: u32) -> SeatRef {
@@ -30,35 +30,10 @@ fn theatre() -> House {
 }
 
 fn hold(house: &mut House, tickets: &[(u32, &str)]) -> Result<HoldId, Rejection> {
-    let hold = HoldId(house.fresh());
-    let (places, tickets) = tickets
-        .iter()
-        .map(|&(first, kind)| {
-            let (count, kind) = (1, Word::new(kind).unwrap());
-            (
-                SeatRun {
-                    section: 0,
-                    count,
-                    first,
-                },
-                TicketChoice { kind, count },
-            )
-        })
-        .unzip();
-    let options = Box::new(PurchaseOptions {
-        tickets,
-        ..PurchaseOptions::default()
-    });
-    house
-        .ask(
-            Service::HoldHouseSeats {
-                hold,
-                places,
-                options,
-            }
-            .into(),
-        )
-        .map(|_| hold)
+    let mut cart = counter::cart(tickets.iter().map(|(seat, _)| *seat));
+    let kinds = tickets.iter().map(|(_, kind)| Word::new(kind).unwrap());
+    cart.options.tickets = kinds.map(|kind| TicketChoice { kind, count: 1 }).collect();
+    counter::hold(house, cart)
 }
 
 #[test]

@@ -85,6 +85,7 @@ impl Row for Route {
             (_, path) if path.contains("{key_id}") => Some("404 UNKNOWN_KEY"),
             ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
             (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
@@ -211,7 +212,9 @@ impl Route {
                 lease
             }
             "{order_id}" | "{debt_id}"
-                if self.path.ends_with("paid") || self.path.contains("/reversals/") =>
+                if self.path.ends_with("/payout")
+                    || self.path.ends_with("paid")
+                    || self.path.contains("/reversals/") =>
             {
                 let order = id_text(&house.order(best(*event, 1)));
                 let refund = format!("/v1/events/{}/orders/{order}/refund", *event);
@@ -225,6 +228,9 @@ impl Route {
                 order
             }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
+            "{hold_id}" if self.path.ends_with("/reservation") => {
+                crate::admin::counter::reserve(house, *event)
+            }
             "{hold_id}" => id_text(&house.hold(best(*event, 1)).hold_id),
             "{key_id}" if self.path.starts_with("/v1/team") => {
                 let invitation = invitation();
@@ -248,6 +254,7 @@ impl Route {
             "{sequence}" => email(house, *event),
             "{index}" => "0".into(),
             "{report}" => "sections".into(),
+            "{till_id}" => crate::admin::till::open(house),
             "{hall_id}" => crate::admin::halls::save(house),
             "{upload_id}" => crate::admin::profile::upload(house),
             word => word.into(),
@@ -322,6 +329,12 @@ impl Route {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
+            (_, "/v1/tills") => crate::admin::till::opening(),
+            (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),
+            (_, "/v1/tills/{till_id}/close") => json!({ "counted": 1 }),
+            (_, "/orders/{order_id}/payout") => {
+                json!({ "amount": house.done("GET", path, "")["amount"], "method": "cash" })
+            }
             (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty(1),
             (_, "/block" | "/unblock") => return SEAT.into(),
             (_, "/queue/options") => return r#"{"message": {"en": "Welcome"}}"#.into(),
@@ -341,6 +354,7 @@ impl Route {
                 json!({ "name": "Work", "issuer": super::credentials::issuer(), "client_id": "console" })
             }
             (_, "/counter/holds") => return CART.into(),
+            (_, "/holds/{hold_id}/reservation") => crate::admin::counter::reservation(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
             ("PATCH", "/orders/{order_id}/contact") => json!({ "name": "Ada" }),
             (_, "/orders/{order_id}/tickets/{place}/transfer") => {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Service;
 use crate::command::CommandKind;
+use crate::till::Tender;
 use crate::vault::Envelope;
 
 impl Service {
@@ -12,16 +13,26 @@ impl Service {
         use Service::*;
         match self {
             GiveTicket { holder, .. } | DescribeTicket { holder, .. } => holder.as_mut(),
-            DescribeOrder { contact, .. } => contact.as_mut(),
+            DescribeOrder { contact, .. } | SellAtCounter { contact, .. } => contact.as_mut(),
             ResolveMessages { resolution } => resolution.contact.as_mut(),
-            AskReminder { contact } => Some(contact),
+            AskReminder { contact } | ReserveHold { contact, .. } => Some(contact),
             _ => None,
         }
     }
 
-    /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key.
+    fn tender_mut(&mut self) -> Option<&mut Tender> {
+        use Service::*;
+        match self {
+            PayOut { tender, .. } | SellAtCounter { tender, .. } => Some(tender),
+            _ => None,
+        }
+    }
+
+    /// Returns the bytes that a retry repeats, where they are not the record's: each attempt is sealed under a new key,
+    /// and names the clerk's current cash session.
     pub fn as_asked(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
+        let has_tender = matches!(self.kind(), PayOut | SellAtCounter);
         let may_be_sealed = matches!(
             self.kind(),
             GiveTicket
@@ -29,9 +40,13 @@ impl Service {
                 | DescribeCheckout
                 | DescribeTicket
                 | DescribeOrder
+                | ReserveHold
                 | ResolveMessages
         );
-        let mut asked = may_be_sealed.then(|| self.clone())?;
+        let mut asked = (may_be_sealed || has_tender).then(|| self.clone())?;
+        if let Some(tender) = asked.tender_mut() {
+            (tender.session, tender.seller) = Default::default();
+        }
         let envelopes: Vec<&mut Arc<Envelope>> = match &mut asked {
             Service::DescribeCheckout {
                 contact, holders, ..
@@ -43,6 +58,7 @@ impl Service {
             Service::SendTicket {
                 holder, recipient, ..
             } => holder.iter_mut().chain([recipient]).collect(),
+            other if has_tender => Vec::from_iter(other.envelope_mut()),
             other => vec![other.envelope_mut()?],
         };
         for envelope in envelopes {

@@ -26,13 +26,23 @@ impl Sale {
         now_ms: u64,
         decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
-        self.check_on_sale(Way::Purchase, [], now_ms)?;
+        self.with_open_entry_for(Way::Purchase, ask, now_ms, decide)
+    }
+
+    pub(crate) fn with_open_entry_for<T>(
+        &mut self,
+        way: Way,
+        ask: &PlaceHold<'_>,
+        now_ms: u64,
+        decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
+    ) -> Result<T, Rejection> {
+        self.check_on_sale(way, [], now_ms)?;
         let Some(kinds) = self.kinds_asked(ask) else {
             return decide(self, ask);
         };
         let check = |kind: &str, section: u16| {
             let section = Some(section);
-            match self.check_on_sale(Way::Purchase, [Bearer { kind, section }], now_ms) {
+            match self.check_on_sale(way, [Bearer { kind, section }], now_ms) {
                 // The picker skips or refuses past slots itself.
                 Err(Rejection::SectionNotOnSale { .. }) => Ok(()),
                 checked => checked,

@@ -1,0 +1,255 @@
+//! `HoldAtCounter`: staff fill or change a cart. No other channel can take its seats in between.
+//!
+//! Complimentary tickets and carts of only house seats are *exempt*: they wait neither for the sale, a batch nor the
+//! waiting room, and the limits per hold and per buyer do not apply. Other carts are decided like a `PlaceHold`.
+
+use super::service::Served;
+use super::{CategoryChoice, HoldLine, PlaceHold, Request};
+use crate::change::Change;
+use crate::hold::Hold;
+use crate::ids::{BuyerId, ChannelId, HoldId, SeatRef};
+use crate::orders::NewPrice;
+use crate::outcome::{SeatRun, SeatRuns};
+use crate::price::{Price, PurchaseOptions, TICKETS_MAX};
+use crate::rejection::Rejection;
+use crate::sale::{Sale, Way};
+use crate::seating::{Composed, Occasion, Picked, Terms, Weight};
+
+/// The contents of a cart. `lines` and `seats` are those of `PlaceHold`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CounterCart {
+    /// The hold that gets these contents, and keeps its ID. If it has ended, a new one is placed.
+    pub replaces: Option<HoldId>,
+    pub lines: Vec<HoldLine>,
+    pub seats: Vec<SeatRef>,
+    pub options: PurchaseOptions,
+    pub takes_house_seats: bool,
+    pub is_complimentary: bool,
+    /// The seller is the venue, which needs no pass while nobody waits.
+    pub is_in_house: bool,
+}
+
+stored!(CounterCart: replaces lines seats options takes_house_seats is_complimentary is_in_house);
+stored!(SeatRef: section seat);
+stored!(HoldLine: 1 Seats { count }, 2 BestAvailable { quantity category section_count accessible split },
+    3 General { section quantity });
+
+stored_as! {
+    CategoryChoice: |choice| pack(*choice), Some(unpack(choice));
+}
+
+fn pack(choice: CategoryChoice) -> Option<(u16, bool)> {
+    match choice {
+        CategoryChoice::Any => None,
+        CategoryChoice::Exactly(category) => Some((category, false)),
+        CategoryChoice::AtMost(category) => Some((category, true)),
+    }
+}
+
+fn unpack(choice: Option<(u16, bool)>) -> CategoryChoice {
+    match choice {
+        None => CategoryChoice::Any,
+        Some((category, false)) => CategoryChoice::Exactly(category),
+        Some((category, true)) => CategoryChoice::AtMost(category),
+    }
+}
+
+impl Sale {
+    pub(super) fn hold_at_counter(
+        &mut self,
+        request: &Request<'_>,
+        hold: HoldId,
+        cart: &CounterCart,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {
+            Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
+            None => None,
+        };
+        let request = &Request {
+            channel: old.as_ref().map_or(request.channel, |old| old.channel),
+            ..request.clone()
+        };
+        let ask = PlaceHold {
+            hold: old.as_ref().map_or(hold, |old| old.id),
+            buyer: BuyerId(0),
+            ttl_ms: 0,
+            lines: &cart.lines,
+            seats: &cart.seats,
+            sections: &[],
+            token: None,
+            wishes: Some(&cart.options),
+        };
+        self.seating.check_places(&ask)?;
+        let run = |seat: &SeatRef| SeatRun {
+            section: seat.section,
+            count: 1,
+            first: seat.seat,
+        };
+        let mut named = Vec::from_iter(cart.seats.iter().map(run));
+        named.sort_unstable_by_key(|run| (run.section, run.first));
+        let lent = if cart.takes_house_seats {
+            SeatRuns::from_slice(&named)
+        } else {
+            SeatRuns::default()
+        };
+        let is_reserved = old
+            .as_ref()
+            .is_some_and(|old| self.is_within_reservation(old, cart, &named));
+
+        self.with_house_seats(&lent, changes, |sale, changes| {
+            let is_all_named = cart
+                .lines
+                .iter()
+                .all(|line| matches!(line, HoldLine::Seats { .. }));
+            let is_exempt = is_reserved
+                || cart.is_complimentary
+                || (is_all_named && sale.seating.without_lent(&named).is_empty());
+            let way = if is_reserved {
+                Way::Checkout
+            } else if is_exempt {
+                Way::House
+            } else {
+                Way::Purchase
+            };
+            let pick = |sale: &mut Sale, earlier: Option<&Price>| {
+                sale.with_open_entry_for(way, &ask, sale.now_ms, |sale, ask| {
+                    sale.pick_cart(request, ask, (cart, is_exempt), earlier)
+                })
+            };
+            let Some(old) = &old else {
+                let (terms, picked) = pick(sale, None)?;
+                return Ok(sale
+                    .hold_picked(request, &ask, terms, picked, changes)
+                    .seats);
+            };
+            let done =
+                sale.replace_contents(old, changes, |sale, earlier| Ok(pick(sale, earlier)?.1))?;
+            // Each change starts the hold time again.
+            if let Ok(held) = sale.seating.check_hold(old.id, old.partner)
+                && let Ok(deadline_ms) = sale.seating.check_extension(&held, 0, sale.now_ms)
+                && !sale.is_reservation(old)
+            {
+                sale.move_deadline(held, deadline_ms, changes);
+            }
+            Ok(done.seats)
+        })
+    }
+
+    /// Returns whether a cart only drops tickets of a reservation or changes their types, which is part of collecting it.
+    fn is_within_reservation(&self, old: &Hold, cart: &CounterCart, named: &[SeatRun]) -> bool {
+        let mut places = named.to_vec();
+        for line in &cart.lines {
+            match *line {
+                HoldLine::Seats { .. } => {}
+                HoldLine::General { section, quantity } => places.push(SeatRun {
+                    section,
+                    count: quantity,
+                    first: 0,
+                }),
+                HoldLine::BestAvailable { .. } => return false,
+            }
+        }
+        // Seats that were taken as complimentary must not be sold ahead of the public.
+        let was_free = self
+            .price_of_hold(old.id)
+            .is_some_and(|priced| priced.price.total == 0);
+        let held = self.seating.check_hold(old.id, old.partner);
+        self.is_reservation(old)
+            && !was_free
+            && !cart.is_complimentary
+            && held
+                .and_then(|held| self.seating.check_parting(&held, &places))
+                .is_ok()
+    }
+
+    fn pick_cart(
+        &mut self,
+        request: &Request<'_>,
+        ask: &PlaceHold<'_>,
+        (cart, is_exempt): (&CounterCart, bool),
+        earlier: Option<&Price>,
+    ) -> Result<(Terms, (Picked, Option<NewPrice>)), Rejection> {
+        let (partner, channel) = (request.partner, request.channel);
+        let terms = match self.seating.check_composed_terms(ask, channel, self.now_ms) {
+            Err(Rejection::TooManySeats { asked, .. })
+                if is_exempt && asked as usize <= TICKETS_MAX =>
+            {
+                Terms {
+                    seats: asked,
+                    ttl_ms: self.seating.default_ttl_ms(channel),
+                }
+            }
+            checked => checked?,
+        };
+        if !is_exempt
+            && self
+                .room()
+                .is_some_and(|room| !cart.is_in_house || room.census().waiting > 0)
+        {
+            return Err(Rejection::QueueRequired);
+        }
+        let Composed {
+            picked,
+            heads,
+            trip,
+            weight,
+        } = self.pick_places(ask, channel, is_exempt)?;
+        let tickets = if is_exempt { 0 } else { weight.tickets };
+        let within =
+            self.seating
+                .check_limits(partner, ask.buyer, channel, Weight { tickets, ..weight });
+        let priced = within.and_then(|()| {
+            if cart.is_complimentary {
+                let prices = self.orders.prices();
+                return prices
+                    .map(|prices| prices.complimentary(&cart.options, &heads, self.now_ms))
+                    .transpose();
+            }
+            // Complimentary tickets lock no price.
+            let earlier = earlier.filter(|price| price.total > 0);
+            self.price_instead_of(earlier, request, ask, |_| heads, trip)
+        });
+        match priced {
+            Ok(price) => Ok((terms, (picked, price))),
+            Err(rejection) => {
+                self.seating.give_up(picked);
+                Err(rejection)
+            }
+        }
+    }
+
+    fn pick_places(
+        &mut self,
+        ask: &PlaceHold<'_>,
+        channel: ChannelId,
+        is_exempt: bool,
+    ) -> Result<Composed, Rejection> {
+        let closed = self.closed(ask);
+        if !self.seating.has_roles() {
+            let picked = self.seating.pick(ask, &closed)?;
+            let heads = self.seating.places(ask, &picked);
+            return Ok(Composed {
+                weight: Weight::of(heads.len() as u32),
+                picked,
+                heads,
+                trip: None,
+            });
+        }
+        let mut at = Occasion {
+            channel: (!is_exempt).then_some(channel),
+            now_ms: self.now_ms,
+        };
+        loop {
+            match self.seating.compose(ask, &closed, at) {
+                // The places come out of the next batch.
+                Err(Rejection::SectionNotOnSale { from_ms, .. })
+                    if is_exempt && from_ms > at.now_ms =>
+                {
+                    at.now_ms = from_ms
+                }
+                composed => return composed,
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+// The counter's cart. Whatever is in it is held, so its price is the one that will be charged.
+
+import { newKey, send } from "../api.js";
+import { isUnknown, ofRetry } from "../ask.js";
+
+/** @typedef {{section: number, seat: number, type: string}} Place */
+/** @typedef {{places: Place[], more?: object[], codes: string[], complimentary: boolean}} Contents `more` are lines whose seats the sale finds. */
+
+/** Returns whether a sale or reservation was sent from this tab and has no certain answer. @param {string} path The event. */
+export const isPending = (path) => sessionStorage.getItem(path) !== null;
+
+/** Notes a write in the tab, sends it, and forgets it once its outcome is certain. If one is noted already, as after a
+ * reload, that one is repeated under its key and so happens once.
+ * @param {string} path @param {{method: string, tail: string, body: object}} [write]
+ * @returns {Promise<{order: Api["PrintedOrder"] | null, body: {name: string, tendered?: number}}>} A reservation has no order. */
+export async function settle(path, write) {
+  const isRetry = isPending(path);
+  if (!isRetry) sessionStorage.setItem(path, JSON.stringify({ ...write, key: newKey() }));
+  const { method = "POST", tail = "/counter/orders", body, key } = JSON.parse(sessionStorage.getItem(path) ?? "");
+  try {
+    const order = await send(method, path + tail, body, key);
+    sessionStorage.removeItem(path);
+    return { order, body };
+  } catch (failure) {
+    const error = isRetry ? ofRetry(failure) : failure;
+    if (!isUnknown(error)) sessionStorage.removeItem(path);
+    throw error;
+  }
+}
+
+export class Cart {
+  /** @type {Api["Cart"] | null} */
+  held = null;
+  /** @type {Contents} */
+  contents = { places: [], codes: [], complimentary: false };
+  /** @type {Api["Reservation"] | null} A reservation outlasts the cart that shows it. */
+  reservation = null;
+  /** @type {Map<number, string>} The reason of each house seat that was picked. The map forgets it while the seat is held. */
+  house = new Map();
+  endsAt = 0;
+  /** Resolves when the changes so far are done, with whether the last one succeeded. */
+  turn = Promise.resolve(true);
+  #waiting = 0;
+
+  /** @param {Page} page @param {import("../hall.js").Hall} hall @param {(error?: unknown) => void} onchange */
+  constructor({ path, signal }, hall, onchange) {
+    this.path = path;
+    this.hall = hall;
+    this.onchange = onchange;
+    signal.addEventListener("abort", () => this.turn.then(() => this.#release()));
+    addEventListener("pagehide", () => this.#release(), { signal });
+  }
+
+  get isChanging() {
+    return this.#waiting > 0;
+  }
+
+  /** Returns a seat's number in the hall, or -1 for a standing place. @param {{section: number, seat: number}} place */
+  indexOf = ({ section, seat }) => (this.hall.standing[section] ? -1 : this.hall.first[section] + seat);
+
+  /** Changes the hold in one step, so a refusal leaves it as it was. @param {(places: Place[]) => Partial<Contents>} edit */
+  change(edit) {
+    return this.#inTurn(() => this.#hold({ ...this.contents, ...edit(this.contents.places) }));
+  }
+
+  /** Replaces the contents with seats that the sale finds. @param {object} line */
+  fill(line) {
+    return this.#inTurn(async () => {
+      // Otherwise a reservation would be overwritten, or house seats would count as available.
+      if (this.reservation || this.#hasHouseSeats(this.contents.places)) await this.#release();
+      await this.#hold({ ...this.contents, places: [], more: [line] });
+    });
+  }
+
+  /** Empties the cart, and shows a reservation in it if one is given. @param {Api["Reservation"] | null} reservation */
+  reset(reservation = null) {
+    return this.#inTurn(async () => {
+      await this.#release();
+      this.#take(reservation?.cart ?? null, { codes: reservation?.codes ?? [], complimentary: false });
+      this.reservation = reservation;
+    });
+  }
+
+  /** @param {() => Promise<void>} work */
+  #inTurn(work) {
+    this.#waiting++;
+    return (this.turn = this.turn.then(async () => {
+      const error = isPending(this.path) ? undefined : await work().catch((failure) => failure);
+      this.#waiting--;
+      this.onchange(error);
+      return !error;
+    }));
+  }
+
+  /** @param {Place[]} places */
+  #hasHouseSeats = (places) => places.some((place) => this.house.has(this.indexOf(place)));
+
+  /** @param {Contents} wanted */
+  async #hold({ places, more = [], codes, complimentary }) {
+    /** @type {Map<string, any>} Places of one type share a line, because a hold has few of them. */
+    const lines = new Map();
+    for (const { section, seat, type } of places) {
+      const isStanding = this.hall.standing[section];
+      const key = `${isStanding ? section : ""} ${type}`;
+      const line = lines.get(key) ?? { ticket_type: type, ...(isStanding ? { section, quantity: 0 } : { seats: [] }) };
+      if (isStanding) line.quantity++;
+      else line.seats.push({ section, seat });
+      lines.set(key, line);
+    }
+    const body = { lines: [...lines.values(), ...more], codes, complimentary, house_seats: this.#hasHouseSeats(places), replaces: this.held?.hold_id };
+    if (!body.lines.length) {
+      await this.#release();
+      return this.#take(null, { codes: [], complimentary });
+    }
+    const key = newKey();
+    const post = () => send("POST", `${this.path}/counter/holds`, body, key);
+    try {
+      this.#take(await post().catch((error) => (isUnknown(error) ? post().catch((again) => Promise.reject(ofRetry(again))) : Promise.reject(error))), body);
+    } catch (error) {
+      // The hold may now differ from what is shown, so it must not be sold.
+      if (isUnknown(error)) await this.#release();
+      throw error;
+    }
+  }
+
+  /** @param {Api["Cart"] | null} held @param {Omit<Contents, "places">} options */
+  #take(held, { codes, complimentary }) {
+    if (held?.hold_id !== this.held?.hold_id) this.reservation = null;
+    const places = held?.places.map(({ section, seat }, at) => ({ section, seat, type: held.price?.tickets[at]?.ticket_type ?? "" })) ?? [];
+    [this.held, this.contents, this.endsAt] = [held, { places, codes, complimentary }, Date.now() + (held?.left_ms ?? 0)];
+  }
+
+  async #release() {
+    const held = !this.reservation && !isPending(this.path) && this.held;
+    this.#take(null, { ...this.contents, codes: [] });
+    // A hold that is not released ends by itself.
+    if (held) await send("POST", `${this.path}/holds/${held.hold_id}/release`).catch(() => {});
+  }
+}

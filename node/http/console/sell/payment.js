@@ -1,0 +1,96 @@
+// The form below the cart: the payment with its change, the buyer, and the buttons that sell or reserve.
+
+import { form, submit } from "../ask.js";
+import { button, field, fill, h, select } from "../dom.js";
+import { money, plainAmount, t } from "../text.js";
+import { line } from "../tickets.js";
+import { minorUnits } from "../till/amount.js";
+import { METHODS } from "../till/widgets.js";
+import { isPending, settle } from "./cart.js";
+import { askReservation } from "./reservations.js";
+
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {import("./cart.js").Cart} cart
+ * @param {(outcome: Awaited<ReturnType<typeof settle>>) => void} ondone */
+export function payment(page, tariff, cart, ondone) {
+  const [name, email] = ["text", "email"].map((type) => h("input", { type, autocomplete: "off" }));
+  const code = h("input", { autocomplete: "off", onchange: applyCodes });
+  const method = select({ onchange: show }, METHODS.map((way) => [way, t(`till.method.${way}`)]));
+  const cash = h("input", { inputmode: "decimal", autocomplete: "off", oninput: show, onkeydown: chooseCard });
+  const [cashField, change] = [field(t("sell.tendered"), cash), h("div", { "aria-live": "polite" })];
+  const paid = h("div", { class: "pair" }, field(t("sell.paid"), method), cashField);
+  const [confirm, reserve] = [submit("", "primary large"), button(t("reserve"), askToReserve)];
+  const element = form([paid, change, field(t("reserve.name"), name, t("sell.name.hint")),
+    h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code)))],
+  [confirm, reserve], sell);
+  /** @type {Api["Reservation"] | null} The reservation whose buyer the fields show. */
+  let filledFor = null;
+
+  const takesCash = () => !paid.hidden && !cashField.hidden;
+  const received = () => (takesCash() && cash.value.trim() ? minorUnits(cash.value, tariff.decimals) : undefined);
+
+  function applyCodes() {
+    const codes = code.value.split(/[\s,]+/).filter(Boolean);
+    cart.change(() => ({ codes })).then(() => (code.value = cart.contents.codes.join(" ")));
+  }
+
+  /** @param {KeyboardEvent} event */
+  function chooseCard(event) {
+    if (event.key?.toLowerCase() !== "c" || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    method.value = "card";
+    confirm.focus();
+    show();
+  }
+
+  async function sell() {
+    if (isPending(page.path)) return ondone(await settle(page.path));
+    const shown = cart.held;
+    if (cart.isChanging && !await cart.turn) return;
+    const [{ held }, tendered] = [cart, received()];
+    const total = held?.price?.total;
+    // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
+    if (!held || (shown ? total !== shown.price?.total : total && tendered === undefined)) return;
+    if (tendered !== undefined && !(tendered >= (total ?? 0))) throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
+    const payment_reference = cart.contents.complimentary ? "complimentary" : method.value;
+    // A reservation passes its own contact on, which also has the phone number.
+    const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value };
+    ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, ...buyer } }));
+  }
+
+  async function askToReserve() {
+    await cart.turn;
+    const { held } = cart;
+    if (!held) return;
+    askReservation(page, t("reserve.confirm", { count: held.places.length }), { name: name.value, email: email.value },
+      (body) => settle(page.path, { method: "PUT", tail: `/holds/${held.hold_id}/reservation`, body }).then(ondone));
+  }
+
+  function show() {
+    const { held, reservation, contents: { places, codes, complimentary } } = cart;
+    element.hidden = !held && !cart.isChanging;
+    if (element.hidden || reservation !== filledFor) {
+      [name.value, email.value, cash.value, method.value] = [reservation?.name ?? "", reservation?.email ?? "", "", "cash"];
+      filledFor = reservation;
+    }
+    if (!cart.isChanging && document.activeElement !== code) code.value = codes.join(" ");
+    const price = held?.price;
+    paid.hidden = complimentary || price?.total === 0;
+    cashField.hidden = method.value !== "cash" || !tariff.currency;
+    reserve.hidden = complimentary || reservation !== null;
+    cash.placeholder = price ? plainAmount(price.total, price) : "";
+    const due = (received() ?? NaN) - (price?.total ?? NaN);
+    fill(change, !Number.isNaN(due) && line(t(due < 0 ? "sell.short" : "sell.change"), money(Math.abs(due), tariff), "sell-change"));
+    const count = places.length;
+    if (!held) fill(confirm, t("page.sell"));
+    else if (complimentary) fill(confirm, t("sell.comp.confirm", { count }));
+    else fill(confirm, t("sell.confirm", { count }), price && ` · ${money(price.total, price)}`);
+  }
+
+  /** Moves to where the clerk types next. It works before the seats are held, so that no key is lost. */
+  function focus() {
+    show();
+    (takesCash() ? cash : cart.contents.complimentary ? name : confirm).focus();
+  }
+
+  return { element, confirm, show, focus };
+}

@@ -1,0 +1,39 @@
+// What the clerk sees after a sale: the change, the tickets and the ways to print them.
+
+import { action } from "../ask.js";
+import { rehearse } from "../create.js";
+import { button, card, h, link } from "../dom.js";
+import { printButtons, printReceipt, printTickets } from "../order/print.js";
+import { money, t } from "../text.js";
+import { line, tickets } from "../tickets.js";
+import { onKeys } from "./keys.js";
+
+/** @param {Page} page */
+export function nextCustomer(page) {
+  history.replaceState(null, "", `${page.href}/sell`);
+  page.reload();
+}
+
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {number} [tendered] */
+export function sold(page, tariff, order, tendered) {
+  const { order_id, price } = order;
+  const next = button(t("sell.next"), () => nextCustomer(page), "primary");
+  next.dataset.focus = "";
+  // An Enter that is still held down must not hide the change.
+  next.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
+  const code = order.tickets[0]?.code ?? "";
+  const element = card(t("sell.sold", { number: String(order.number) }) + (price ? ` · ${money(price.total, price)}` : ""),
+    price && tendered !== undefined && h("div", { class: "inset unprinted", role: "status" },
+      line(t("sell.tendered"), money(tendered, price)), line(t("sell.change"), money(tendered - price.total, price), "sell-change")),
+    h("div", { class: "bar unprinted" }, next, printButtons(page, order_id, { tendered }), link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
+      page.event.test_mode && [
+        button(t("sell.scan"), () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`))),
+        page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/new", "button")],
+      ]),
+    h("p", { class: "quiet sell-keys unprinted" }, t("sell.keys.sold")),
+    tickets(page, tariff, order));
+  // As actions, they explain a failure and offer a retry.
+  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id, { tendered })].map((print) => action(t("print"), print));
+  onKeys(element, page.signal, { p: () => p.click(), r: () => r.click() });
+  return element;
+}
