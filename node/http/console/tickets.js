@@ -1,4 +1,4 @@
-// Tickets as they are shown and printed, and a price with all its parts.
+// Tickets as they are shown on the screen, and a price with all its parts.
 
 import { h } from "./dom.js";
 import { inLanguage, moment, money, seatName, t } from "./text.js";
@@ -6,16 +6,21 @@ import { inLanguage, moment, money, seatName, t } from "./text.js";
 /** @param {Api["Tariff"]} tariff @param {string} id */
 export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.ticket_type === id)?.names ?? {}) || id;
 
+/** @param {Api["PrintedTicket"]} ticket */
+export const qrCode = (ticket) =>
+  ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.typed_number }) });
+
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {(ticket: Api["PrintedTicket"]) => Child} actions */
 export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
   h("div", { class: "tickets" }, order.tickets.map((ticket) =>
     h("article", { class: "ticket", "data-code": ticket.code },
-      ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.typed_number }) }),
+      qrCode(ticket),
       h("div", {},
         h("strong", {}, event.name),
         h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
         h("p", { class: "place" }, seatName(ticket.place)),
         h("p", {}, [ticket.typed_number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
+        !ticket.drawn && h("small", {}, t("order.unprintable")),
         event.test_mode && h("p", {}, t("ticket.test"))),
       h("div", { class: "bar unprinted" }, actions(ticket)))));
 

@@ -10,6 +10,8 @@ pub struct OutboxEntry {
     /// The number of the order, the reminder, the visitor or the posting, counted from 0.
     pub subject: u32,
     pub what: OutboxTopic,
+    /// One bit for each channel, such as email, that has delivered its message. Recorded from log level 3 on.
+    pub delivered: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -124,7 +126,8 @@ pub enum Anomaly {
     SharedAddress { orders: u32 },
 }
 
-stored!(OutboxEntry: at_ms subject what);
+// It begins with a timestamp, which is far too small to look like a marker.
+stored!(OutboxEntry: at_ms subject what; added 61: delivered);
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },

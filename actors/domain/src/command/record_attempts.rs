@@ -10,16 +10,19 @@ pub struct Attempts {
     pub destination: String,
     pub trials: u32,
     pub from: u32,
-    /// The new values of the destination's `Position`. The messages that it passes are delivered unless listed here.
+    /// The new values of the destination's `Position`. The messages that it passes are finished unless listed here.
     pub next: u32,
     pub previous: u32,
     /// The sequence numbers of listed messages that were delivered or are no longer needed.
     pub finished: Vec<u32>,
     pub retrying: Vec<UndeliveredMessage>,
     pub failed: Vec<UndeliveredMessage>,
+    /// The sequence numbers of the messages that the destination accepted, and its bit in `OutboxEntry::delivered`.
+    pub delivered: Vec<u32>,
+    pub channel: u8,
 }
 
-stored!(Attempts: destination trials from next previous finished retrying failed);
+stored!(Attempts: destination trials from next previous finished retrying failed; added 62: delivered channel);
 
 impl Sale {
     pub(super) fn record_attempts(&mut self, attempts: &Attempts) -> Served {
@@ -50,6 +53,11 @@ impl Sale {
         }
         for sequence in &attempts.finished {
             position.forget(*sequence);
+        }
+        for index in attempts.delivered.iter().filter_map(|it| it.checked_sub(1)) {
+            if let Some(entry) = self.after_sale.outbox.get_mut(index as usize) {
+                entry.delivered |= attempts.channel;
+            }
         }
         served()
     }

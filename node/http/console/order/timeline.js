@@ -1,0 +1,57 @@
+// An order's timeline: who did what, and which messages went out.
+
+import { get } from "../api.js";
+import { badge, panel } from "../components.js";
+import { h, link, refill } from "../dom.js";
+import { reasonButton } from "../refund.js";
+import { moment, money, seatName, t, word } from "../text.js";
+
+/** @type {Record<string, string>} */
+const TONES = { sent: "good", failed: "bad", not_sent: "warn" };
+const PAUSE_MS_MAX = 30000;
+
+/** @param {OrderView} view @param {Api["TimelineStep"]} step @param {string} seller @returns {Child} */
+function describe(view, step, seller) {
+  const { page, order, tariff } = view;
+  const { kind, message, exchange } = step;
+  const related = exchange && h("p", {},
+    link(t(kind === "reversal" ? "timeline.new_order" : "timeline.old_order"), `#/events/${exchange.event_id}/orders/${exchange.order_id}`));
+  const reversal = step.reversal != null && order.reversals?.[step.reversal];
+  if (reversal) {
+    return [reasonButton(view, Number(step.reversal)),
+      h("b", {}, exchange ? t("timeline.exchanged") : word("reversal", reversal.reason), reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`),
+      reversal.places.map((place) => h("p", {}, seatName(place))), reversal.note && h("p", {}, t("order.reason.given", { note: reversal.note })), related];
+  }
+  if (message) {
+    return [t("timeline.message", { channel: word("timeline.channel", message.channel), topic: word("timeline.topic", step.detail) }), " ",
+      badge(word("timeline.state", message.state), TONES[message.state]),
+      // A webhook's error concerns whoever set it up.
+      message.cause && (message.channel !== "webhook" || page.may("events:manage")) && h("p", { lang: "en" }, message.cause)];
+  }
+  if (step.method) {
+    return t(step.amount > 0 ? "timeline.taken" : "timeline.paid_out", { amount: money(Math.abs(step.amount), tariff), method: word("till.method", step.method) });
+  }
+  if (kind === "sold" || kind === "imported") return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
+  return t(`timeline.${kind}`, { ticket: step.ticket, gate: step.detail });
+}
+
+/** Keeps itself up to date while a message is waiting. @param {OrderView} view @param {string} seller */
+export async function timeline(view, seller) {
+  const { signal, zone } = view.page;
+  const list = h("ol", { class: "timeline" });
+  /** @param {number} pauseMs */
+  async function load(pauseMs) {
+    /** @type {Api["Timeline"]} */
+    const { steps } = await get(`${view.path}/timeline`, signal);
+    refill(list, steps, () => steps.map((step) =>
+      h("li", {}, describe(view, step, seller), h("small", {}, step.by && `${step.by} · `, moment(step.at, zone)))));
+    if (steps.some(({ message }) => message?.state === "waiting")) loadLater(pauseMs);
+  }
+  /** @param {number} pauseMs */
+  function loadLater(pauseMs) {
+    const next = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    setTimeout(() => signal.aborted || load(next).catch(() => loadLater(next)), pauseMs);
+  }
+  await load(500);
+  return panel({ title: t("timeline.title"), icon: "clock" }, list);
+}
