@@ -88,12 +88,13 @@ impl Admin {
         let sight = self
             .sight(event_id)
             .masked_if(!by.role.may(Right::ReadPersonal));
-        if whole.open_holders(&sight).map_err(Problem::rejected)? && !sight.is_masked() {
+        let has_holders = whole.open_holders(&sight).map_err(Problem::rejected)?;
+        if (has_holders || whole.notes.iter().any(Option::is_some)) && !sight.is_masked() {
             self.note_reading(event_id, Reading::Order).await?;
         }
         let map = self.seat_names(&self.replica(event_id)?).await?;
         let mut case = whole.json(event_id, &map, None);
-        case["reversals"] = whole.reversals(&map);
+        case["reversals"] = whole.reversals(&map, &sight).map_err(Problem::rejected)?;
         Ok(case)
     }
 

@@ -17,7 +17,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
      base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
 /// Each file's path below `console/`, and its content.
-const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
+pub const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
 
 pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
     serve(&request, "index.html")
@@ -53,7 +53,7 @@ fn texts(directory: &str) -> Option<Bytes> {
 }
 
 /// Returns a file. The style sheets are served as one, and so are the texts of each language.
-fn content(name: &str) -> Option<Bytes> {
+pub fn content(name: &str) -> Option<Bytes> {
     static TEXTS: LazyLock<[Option<Bytes>; 2]> =
         LazyLock::new(|| ["text/en/", "text/zh/"].map(texts));
     match name {
@@ -69,7 +69,7 @@ fn content(name: &str) -> Option<Bytes> {
     }
 }
 
-fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
+pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
     let bytes = content(name).ok_or_else(|| {
         Problem::new(
             Reason::UnknownPath,
@@ -97,6 +97,7 @@ fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
         Some("css") => "text/css; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
         Some("json") => "application/json",
         _ => "text/plain; charset=utf-8",
     };

@@ -46,6 +46,7 @@ mod privacy;
 mod profile;
 mod promo_codes;
 mod proxy;
+mod refunds;
 mod reinstate;
 mod reports;
 mod revocation;

@@ -47,6 +47,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Forecasts", forecast::rows);
     rows.part("Counter", box_office::rows);
     rows.part("Counter", crate::till::rows);
+    rows.part("Counter", crate::refunds::rows);
     rows.part("Orders", search::rows);
     rows.part("Orders", crate::orders::rows);
     rows.part("Orders", crate::reinstate::rows);

@@ -7,6 +7,7 @@ use onsale_admin::Admin;
 use onsale_auth::shares::Shares;
 use onsale_engine::forward::Forward;
 use onsale_engine::trace::Tracer;
+use onsale_house::door_list::DoorLists;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
@@ -35,6 +36,7 @@ pub struct AppState {
     pub(crate) reports: Shares,
     /// True when the node stops: feeds end.
     pub(crate) stopping: watch::Receiver<bool>,
+    pub(crate) door_lists: Arc<DoorLists>,
     keys: Mutex<StdRng>,
 }
 
@@ -61,6 +63,7 @@ impl AppState {
             reports: Shares::new(REPORTS),
             stopping,
             tracer,
+            door_lists: Arc::default(),
             keys: Mutex::new(StdRng::seed_from_u64(seed)),
         })
     }

@@ -3,6 +3,7 @@
 mod buyers;
 mod contacts;
 mod delivery;
+mod door_list;
 mod email_texts;
 mod emails;
 mod gates;

@@ -104,7 +104,6 @@ test("dates, errors and the scanner are in Chinese", async (t) => {
   const [{ code }] = (await rig.node.sell(id, 1)).tickets;
   await rig.node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "北门", code });
   await page.goto(`${rig.node.url}/gate`);
-  await page.getByLabel(zh["scanner.key"]).fill(rig.node.key);
   await page.getByLabel(zh["scanner.gate"]).fill("南门");
   await page.locator("#event").selectOption(String(id));
   await press(page, zh["scanner.start"]);
@@ -142,7 +141,6 @@ test("the console and the scanner work under a path prefix", async (t) => {
     assert.deepEqual([...await page.locator(".problem").allInnerTexts(), ...targets.filter((href) => !href.includes(url))], [], hash);
   }
   await page.goto(`${url}/gate`);
-  await page.getByLabel("Scanner API key").fill(rig.node.key);
-  await page.keyboard.press("Tab");
+  assert.equal(await page.evaluate(async () => (await navigator.serviceWorker.ready).scope), `${url}/gate`);
   await page.locator("#event").selectOption(String(id));
 });

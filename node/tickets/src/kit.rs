@@ -26,7 +26,7 @@ pub struct Kit {
 }
 
 /// A ticket of a paid order.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Listed {
     /// The ticket ID as text.
@@ -51,7 +51,7 @@ pub struct Listed {
     pub scans: Vec<Passage>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Passage {
     pub scan_id: u64,
     pub at_ms: u64,

@@ -1,4 +1,6 @@
 //! The decision at a gate, in words for the person who works there. Nodes and scanners without a network both make it here.
+//!
+//! The door page repeats it in `node/http/console/door/judge.js`, and a browser test compares the two.
 
 use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Reason, Scan};
 use schemars::JsonSchema;

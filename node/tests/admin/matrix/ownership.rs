@@ -148,7 +148,7 @@ fn box_office_handles_only_the_orders_in_its_scope() {
         }
         let get = |tail| house.ask(&key, "GET", &format!("{event}/{tail}"), "");
         assert_eq!(get("leases").text().contains(lease), partner == 1);
-        for tail in ["unusual", "emails", "gate/kit"] {
+        for tail in ["unusual", "emails", "gate/kit", "gate/updates"] {
             assert_eq!(
                 get(tail).status == 200,
                 handles && partner != 1,

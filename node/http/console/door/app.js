@@ -1,0 +1,92 @@
+// Starts the door page, and chooses its screen. `docs/explanation/offline-check-in.md` describes how its parts work together.
+
+import { url } from "../api.js";
+import { button, fill, h } from "../dom.js";
+import { language, t } from "../text.js";
+import { device, hasExpired, hasStatus, loadDevice, message, pair, refreshAccess, remember } from "./device.js";
+import { loadJournal } from "./journal.js";
+import { loadList } from "./list.js";
+import { scanner } from "./scanner.js";
+import { pairingCode, position, suggestedGate, welcome } from "./setup.js";
+import { enableSound } from "./sound.js";
+import { storage } from "./storage.js";
+import { announce, endAccess, link, sync } from "./sync.js";
+
+const main = h("main");
+let leaving = new AbortController();
+
+/** @param {(signal: AbortSignal) => Child} screen The signal is aborted when the screen is left. */
+function show(screen, notice = "") {
+  leaving.abort();
+  leaving = new AbortController();
+  fill(main, notice && h("p", { class: "warning", role: "alert" }, notice), screen(leaving.signal));
+}
+
+/** @param {string} notice @param {string} label @param {() => unknown} action */
+const showObstacle = (notice, label, action) => show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
+
+const showPosition = (notice = "") => show(() => device.access && position(device.access, enter), notice);
+
+const keepAwake = () => device.show && navigator.wakeLock?.request("screen").catch(() => {});
+
+/** Pairs if there is a code, and opens the screen for the phone's state. @param {string | null} [code] @returns {Promise<void>} */
+async function enter(code, notice = "") {
+  try {
+    if (code) await pair(code);
+  } catch (error) {
+    if (!hasStatus(error, 401) && !device.show) return showObstacle(message(error), t("scanner.retry"), () => enter(code));
+    notice = hasStatus(error, 401) ? t("scanner.pair.used") : message(error);
+  }
+  try {
+    if (!device.show) await refreshAccess();
+  } catch (error) {
+    if (hasStatus(error, 401, 403) && (device.key || device.access)) return endAccess();
+    if (device.key) return showObstacle(message(error), t("scanner.retry"), () => enter());
+  }
+  if (hasExpired()) await sync();
+  if (storage.isClosed) return;
+  const { access } = device;
+  if (!access) return show((signal) => welcome(enter, signal), notice);
+  if (!device.show && access.events.length === 1 && access.doors.length === 1) await remember({ show: access.events[0], gate: suggestedGate(access) });
+  sync();
+  if (!device.show) return showPosition(notice);
+  show((signal) => scanner(() => showPosition(), signal), notice);
+  keepAwake();
+  navigator.storage?.persist?.();
+}
+
+/** Keeps a pairing code out of the history and of bookmarks. */
+function takeCode() {
+  const code = pairingCode(location.hash);
+  history.replaceState(null, "", location.pathname);
+  return code;
+}
+
+document.documentElement.lang = language;
+document.title = t("scanner.title");
+document.body.append(main);
+show(() => h("h1", {}, t("scanner.title")));
+
+const installing = navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }) ?? Promise.reject();
+installing.catch(() => {
+  storage.lacksPage = isSecureContext && !navigator.serviceWorker?.controller;
+  announce();
+});
+addEventListener("replaced", () => showObstacle(t("scanner.replaced"), t("scanner.resume"), () => location.reload()));
+for (const type of ["click", "keydown"]) addEventListener(type, enableSound);
+
+await Promise.all([loadDevice(), loadList(), loadJournal()]);
+addEventListener("hashchange", () => (storage.isClosed ? location.reload() : enter(takeCode())));
+addEventListener("online", sync);
+addEventListener("offline", () => {
+  link.isOnline = false;
+  announce();
+});
+document.addEventListener("visibilitychange", () => {
+  if (document.hidden) return;
+  keepAwake();
+  sync();
+});
+const notice = sessionStorage.getItem("gate-notice") ?? "";
+sessionStorage.removeItem("gate-notice");
+await enter(takeCode(), notice);

@@ -1,0 +1,95 @@
+// The phone's credentials, position and clock, and its calls of the node.
+
+import { Problem, url } from "../api.js";
+import { detail, t, time } from "../text.js";
+import { read, write } from "./storage.js";
+
+/** @typedef {{event_id: number, name: string, starts_at: string | null, time_zone: string}} Show */
+/** @typedef {{name: string, is_paired: boolean, doors: string[], until_ms: number, events: Show[]}} Access */
+
+/** A phone that is not paired keeps names for this long after its last contact. */
+const UNPAIRED_MS = 24 * 3600_000;
+
+export const device = {
+  /** Lets the phone repeat a pairing whose response was lost. */
+  id: crypto.getRandomValues(new Uint32Array(8)).join("-"),
+  code: "",
+  /** The key of a pairing. A typed API key may allow much more, so only the tab keeps it. */
+  key: "",
+  access: /** @type {Access | undefined} */ (undefined),
+  show: /** @type {Show | undefined} */ (undefined),
+  gate: "",
+  isExit: false,
+  /** How far the cluster's clock is ahead of the phone's. */
+  aheadMs: 0,
+  contactMs: 0,
+};
+
+export const loadDevice = async () => Object.assign(device, ...await read("device"));
+
+/** @param {Partial<typeof device>} changes */
+export function remember(changes) {
+  Object.assign(device, changes);
+  return write("device", (store) => store.put(device, 0));
+}
+
+export const now = () => Date.now() + device.aheadMs;
+
+export function hasExpired() {
+  const { access, contactMs } = device;
+  return Boolean(access && (now() >= (access.until_ms || Infinity) || (!access.is_paired && Date.now() > contactMs + UNPAIRED_MS)));
+}
+
+/** Names a performance with its date. @param {Show} show */
+export const title = ({ name, starts_at, time_zone }) => (starts_at ? `${name}, ${time(starts_at, time_zone, "start")}` : name);
+
+/** @param {string} route */
+export const gatePath = (route, eventId = device.show?.event_id) => `/v1/events/${eventId}/gate${route}`;
+
+/** Posts the body, if there is one. @param {string} path @param {object} [body] @returns {Promise<any>} */
+export async function call(path, body, limitMs = 8000) {
+  const key = device.key || sessionStorage.getItem("gate-key");
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), limitMs);
+  let answer;
+  try {
+    const headers = { "x-onsale-console": "1", ...(key && { authorization: `Bearer ${key}` }) };
+    const response = await fetch(url(path), { method: body ? "POST" : "GET", headers, body: JSON.stringify(body), cache: "no-store", signal: abort.signal });
+    answer = response.status === 204 ? null : await response.json();
+    if (response.ok) return answer;
+  } catch {
+    // The page of a proxy or of a Wi-Fi login counts as no response, whatever its status.
+  } finally {
+    clearTimeout(timer);
+  }
+  throw new Problem(answer?.reason ? { ...answer, detail: detail(answer.detail ?? "") } : { detail: t("scanner.unreachable") });
+}
+
+/** Returns whether a call failed because the cluster could not answer. @param {unknown} error */
+export const isOutage = (error) => error instanceof Problem && (error.status === 0 || error.status === 429 || error.status >= 500);
+
+/** @param {unknown} error @param {number[]} statuses */
+export const hasStatus = (error, ...statuses) => error instanceof Problem && statuses.includes(error.status);
+
+/** @param {unknown} error */
+export const message = (error) => /** @type {Error} */ (error).message;
+
+/** Fetches the phone's events and doors. The status 401 means that its access has ended. */
+export async function refreshAccess() {
+  /** @type {Access} */
+  const access = await call("/v1/gate/device").catch(async (error) => {
+    if (!device.key || !hasStatus(error, 401)) throw error;
+    // A node that lags may not know the key. Repeating the pairing is refused only if it has really ended.
+    await pair(device.code);
+    return call("/v1/gate/device").catch(() => Promise.reject(new Problem({ detail: t("scanner.unreachable") })));
+  });
+  const show = access.events.find(({ event_id }) => event_id === device.show?.event_id) ?? device.show;
+  await remember({ access, show, contactMs: Date.now() });
+}
+
+/** Exchanges the code of a pairing link for a key. @param {string} code */
+export async function pair(code) {
+  await remember({});
+  const { key } = await call("/v1/gate/pair", { code, device: device.id });
+  if (key !== device.key) await remember({ code, key, access: undefined, show: undefined, gate: "", isExit: false });
+}

@@ -1,0 +1,73 @@
+// Decides a scan without a network. It gives the node's verdicts in the node's words; `door.test.mjs` compares the two.
+
+import { barcodeKey, checkLetters, readCode, readNumber, ticketId } from "./codes.js";
+import { withOwnScans } from "./journal.js";
+import { byBarcode, byMedium, byNumber, orders } from "./list.js";
+import { refusal } from "./rules.js";
+
+/** @typedef {{by: "code" | "number" | "medium", text: string}} Claim */
+/** @typedef {{ticket: import("./list.js").Ticket, proof?: import("./codes.js").Proof}} Found */
+/** @typedef {string[]} Refusal The reason and the advice. */
+
+const RETURNED = ["canceled", "the ticket was returned, exchanged or resold"];
+
+/** @param {string} id @returns {Refusal} */
+function missing(id) {
+  const { order, place } = ticketId(id);
+  const known = orders[order];
+  return known && (!known.tickets.length || place <= known.issued) ? RETURNED : ["invalid", "ticket not found"];
+}
+
+/** @param {Api["Kit"]} bundle @param {Claim} claim @param {number} nowMs @returns {Promise<Found | Refusal>} */
+async function find(bundle, { by, text }, nowMs) {
+  if (by === "medium") {
+    const ticket = byMedium(text);
+    return ticket ? { ticket } : ["medium_invalid", "no ticket is linked to this wristband or card"];
+  }
+  const proof = by === "code" ? await readCode(bundle, text, nowMs) : undefined;
+  if (typeof proof === "object") {
+    // A genuine code of an order that is not listed was sold after the last update.
+    const ticket = orders[ticketId(proof.id).order] ? byNumber(proof.id) : { id: proof.id, type: bundle.types[proof.type] ?? "", place: "" };
+    return ticket ? { ticket, proof } : missing(proof.id);
+  }
+  const imported = byBarcode(await barcodeKey(text));
+  if (imported === "returned") return RETURNED;
+  if (imported) {
+    const { number, print } = ticketId(imported.id);
+    return { ticket: imported, proof: { id: `${number}-0-${print}`, type: 0, isRotating: true } };
+  }
+  if (proof) return ["invalid", proof];
+  const typed = readNumber(text);
+  if (!typed || ![0, 5].includes(typed.letters.length)) return ["invalid", "not a valid ticket number: enter one like 1042-3-KQFMB"];
+  const ticket = byNumber(typed.number);
+  if (typed.letters && !typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number))) {
+    return ["invalid", "wrong performance, or a typing error: check the ticket's date and number"];
+  }
+  return ticket ? { ticket } : missing(typed.number);
+}
+
+/** @param {Api["Kit"]} bundle @param {Found} found @param {Api["Passage"]} scan @returns {Refusal | undefined} */
+function check(bundle, { ticket, proof }, scan) {
+  if (proof) {
+    const [shown, known] = [ticketId(proof.id), ticketId(ticket.id)];
+    if (shown.print !== known.print) return ["invalid", "the barcode was issued before the event was reset"];
+    if (shown.generation < known.generation) return ["revoked", "the ticket was reissued: ask for the new barcode"];
+    if (ticket.is_rotating_only && !proof.isRotating) return ["invalid", "only the rotating code is valid: ask for the mobile ticket"];
+  }
+  if (ticket.scans?.some(({ scan_id }) => scan_id === scan.scan_id)) return undefined;
+  if (ticket.is_blocked) return ["blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"];
+  if (scan.exit) return undefined;
+  const lacksHolder = bundle.real_names && !ticket.holder;
+  return refusal(bundle, ticket, scan) ?? (lacksHolder ? ["document_unknown", "no ID document is on file: send the attendee to the box office"] : undefined);
+}
+
+/** @param {Api["Kit"]} bundle @param {Claim} claim @param {Api["Passage"]} scan @returns {Promise<Api["Verdict"]>} */
+export async function judge(bundle, claim, scan) {
+  let found = await find(bundle, claim, scan.at_ms);
+  if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid")) found = ["canceled", "the event is cancelled"];
+  if (Array.isArray(found)) return { passes: false, reason: found[0], advice: found[1], ticket: "", ticket_type: "", place: "", holder: "" };
+  const [ticket, proof] = [withOwnScans(found.ticket), found.proof];
+  const [reason, advice] = check(bundle, { ticket, proof }, scan) ?? ["", ""];
+  const id = proof && !reason ? proof.id : ticket.id;
+  return { passes: !reason, reason, advice, ticket: id, ticket_type: ticket.type, place: ticket.place, holder: ticket.holder ?? "" };
+}

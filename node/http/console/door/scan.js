@@ -1,0 +1,78 @@
+// Checks a ticket in. The node decides while it answers, and the phone when it does not.
+
+import { t } from "../text.js";
+import { barcodeKey, checkLetters, claimedId, readNumber, ticketId } from "./codes.js";
+import { call, device, gatePath, hasExpired, isOutage, now } from "./device.js";
+import { WAITING_MAX, record, waiting } from "./journal.js";
+import { judge } from "./judge.js";
+import { byBarcode, byMedium, byName } from "./list.js";
+import { announce, link, offlineBundle, sync } from "./sync.js";
+
+/** @typedef {import("./judge.js").Claim} Claim */
+/** @typedef {import("./list.js").Ticket & {number?: string}} Match */
+
+/** How long a visitor waits for the node when the phone could decide. */
+const PATIENCE_MS = 1500;
+const UNANSWERED_MAX = 100;
+
+/** @type {Map<string, number>} The IDs of scans that the node may have recorded. A retry uses the same ID, so it counts once. */
+const unanswered = new Map();
+
+/** Returns undefined if the phone has to answer instead. @param {string} route @param {object} body */
+async function ask(route, body) {
+  if (offlineBundle() && !link.isOnline && !hasExpired()) return undefined;
+  try {
+    return await call(gatePath(route), body, offlineBundle() && PATIENCE_MS);
+  } catch (error) {
+    sync();
+    if (!isOutage(error) || !offlineBundle() || hasExpired()) throw error;
+    link.isOnline = false;
+    announce();
+  }
+}
+
+/** Returns what a typed text is, unless it may be a name. @param {string} text @returns {Promise<Claim | undefined>} */
+export async function recognise(text) {
+  if (claimedId(text)) return { by: "code", text };
+  if (readNumber(text)) return { by: "number", text };
+  if (!offlineBundle()) return undefined;
+  if (byBarcode(await barcodeKey(text))) return { by: "code", text };
+  return byMedium(text) && { by: "medium", text };
+}
+
+/** @param {Claim} claim @param {string} [document] The number of an ID document. */
+export async function checkIn(claim, document) {
+  const [eventId, gate, exit] = [device.show?.event_id ?? 0, device.gate, device.isExit];
+  const subject = JSON.stringify([eventId, gate, exit, claimedId(claim.text) ?? claim.text]);
+  const scan_id = unanswered.get(subject) ?? Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n);
+  if (unanswered.set(subject, scan_id).size > UNANSWERED_MAX) unanswered.delete([...unanswered.keys()][0]);
+
+  /** @type {Api["Verdict"] | undefined} */
+  const answer = await ask("/redeem", { [claim.by]: claim.text, gate, exit, scan_id, document });
+  const [scan, bundle] = [{ scan_id, gate, exit, at_ms: now() }, offlineBundle()];
+  const verdict = answer ?? (bundle && waiting().length < WAITING_MAX && await judge(bundle, claim, scan));
+  if (!verdict) throw new Error(t("scanner.full"));
+  if (answer || verdict.passes) unanswered.delete(subject);
+  if (verdict.passes) {
+    // A contact may have ended meanwhile, but the node cannot decide before it has this scan.
+    if (!answer) link.isOnline = false;
+    await record([{ eventId, ticket: verdict.ticket, scan, state: answer ? "sent" : "waiting", sentMs: Date.now() }]);
+  }
+  return { ...verdict, exit, isOffline: !answer };
+}
+
+/** @param {import("./journal.js").Entry} entry */
+export async function undo(entry) {
+  link.isOnline = false;
+  await record([{ ...entry, isUndone: true, state: "waiting" }]);
+  const uploading = sync();
+  if (!offlineBundle()) await uploading;
+}
+
+/** @param {string} q @param {boolean} asksNode Whether to include the latest sales. @param {() => boolean} isWanted
+ * @returns {Promise<{tickets: Match[], has_more: boolean}>} */
+export const search = async (q, asksNode, isWanted) => ((asksNode || !offlineBundle()) && await ask("/search", { q })) || byName(q, isWanted);
+
+/** Returns the claim with which a search result is checked in. @param {Match} ticket @returns {Promise<Claim>} */
+export const claimOf = async ({ id, number }) =>
+  ({ by: "number", text: number ?? `${ticketId(id).number}-${await checkLetters(device.show?.event_id ?? 0, id)}` });

@@ -1,0 +1,161 @@
+// The scanning screen: the verdict, the camera, and one field for codes, numbers and names.
+
+import { bar, button, fill, h, quiet, refill, select } from "../dom.js";
+import { t } from "../text.js";
+import { claimedId } from "./codes.js";
+import { device, message, remember, title } from "./device.js";
+import { withOwnScans } from "./journal.js";
+import { byMedium } from "./list.js";
+import { panels, passage } from "./panels.js";
+import { checkIn, claimOf, recognise, search, undo } from "./scan.js";
+import { announce, offlineBundle } from "./sync.js";
+import { describe, verdictPanel } from "./verdict.js";
+import { viewfinder } from "./viewfinder.js";
+
+/** @typedef {import("./judge.js").Claim} Claim */
+
+/** A barcode reader types faster than this, so it starts no search. */
+const TYPING_MS = 250;
+/** By then, the phone's own list has the tickets that the node found. */
+const NODE_RESULTS_MS = 40_000;
+const NAME_MAX = 100;
+
+/** @param {string} id @param {string} label */
+const textField = (id, label) => h("input", {
+  id, "aria-label": label, placeholder: label, required: true, maxlength: 1024,
+  autocomplete: "off", autocapitalize: "off", autocorrect: "off", spellcheck: "false", enterkeyhint: "go",
+});
+
+/** @param {HTMLInputElement} field @param {string} label @param {(text: string) => unknown} onText */
+function fieldForm(field, label, onText) {
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const text = field.value.trim();
+    field.value = "";
+    if (text) onText(text);
+  };
+  return h("form", { class: "bar", onsubmit }, field, h("button", { class: "primary" }, label));
+}
+
+/** The tickets that match a name. Staff choose one, because a part of a name proves too little.
+ * @param {(ticket: import("./scan.js").Match) => unknown} onChoose */
+function matchList(onChoose) {
+  const element = h("div", { id: "matches" });
+  let current = { query: "", asksNode: false, typedMs: 0 };
+
+  /** @param {import("./scan.js").Match} ticket */
+  function row(ticket) {
+    const [{ id, type, place, holder, buyer }, last] = [ticket, ticket.scans?.at(-1)];
+    const onclick = (/** @type {MouseEvent} */ event) => event.detail < 2 && onChoose(ticket);
+    return h("li", {},
+      h("div", { id: `match-${id}` }, h("p", {}, holder || buyer), holder && buyer && buyer !== holder && quiet(t("scanner.buyer", { name: buyer })),
+        quiet(describe(id, type, place)), last && h("p", { class: "warning" }, passage(last))),
+      h("button", { "aria-describedby": `match-${id}`, onclick }, t(device.isExit ? "scanner.check.out" : "scanner.check.in")));
+  }
+
+  /** Returns whether anything matches. @param {string} query */
+  async function find(query, asksNode = false, typedMs = Date.now()) {
+    const own = (current = { query, asksNode, typedMs });
+    const found = query ? await search(query, asksNode, () => asksNode || own === current) : { tickets: [], has_more: false };
+    const tickets = found.tickets.map(withOwnScans);
+    const hint = found.has_more ? t("scanner.more") : !tickets.length && t("scanner.unmatched");
+    if (own === current) refill(element, [query, tickets, device.isExit], () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint)]);
+    return tickets.length > 0;
+  }
+
+  function refresh() {
+    const { query, asksNode, typedMs } = current;
+    return find(query, asksNode && Date.now() < typedMs + NODE_RESULTS_MS, typedMs).catch(() => find(""));
+  }
+  return { element, find, refresh };
+}
+
+/** @param {() => void} onChange Opens the choice of the event and the gate. @param {AbortSignal} signal */
+export function scanner(onChange, signal) {
+  const verdict = verdictPanel(signal);
+  const [field, documentField] = [textField("text", t("scanner.text")), textField("document", t("scanner.document"))];
+  /** @type {Claim} The scan whose holder is asked for a document. */
+  let identified;
+  let [turn, typing] = [Promise.resolve(), 0];
+
+  /** Runs one task at a time, so that each scan knows the one before it. @param {() => Promise<unknown>} task */
+  const inTurn = (task) => (turn = turn.then(async () => {
+    if (signal.aborted) return;
+    verdict.say("", t("scanner.checking"));
+    identify.hidden = true;
+    await task().catch((error) => verdict.say("unknown", t("scanner.unknown"), t("scanner.again", { why: message(error) })));
+    announce();
+    matches.refresh();
+  }));
+
+  /** @param {Claim} claim @param {import("./verdict.js").Verdict} result */
+  function present(claim, result) {
+    verdict.show(claim, result);
+    [identified, documentField.value] = [claim, ""];
+    identify.hidden = !["document_needed", "document_differs"].includes(result.reason);
+    if (!identify.hidden) documentField.focus();
+  }
+
+  /** @param {Claim} claim @param {string} [document] */
+  const decide = async (claim, document) => present(claim, await checkIn(claim, document));
+
+  /** @param {string} text */
+  async function onTyped(text) {
+    clearTimeout(typing);
+    matches.find("");
+    const known = await recognise(text);
+    if (known) return decide(known);
+    if (text.length <= NAME_MAX && await matches.find(text, true)) return verdict.say("", t("scanner.choose"));
+    // The node may know a barcode or a wristband that the phone does not.
+    for (const by of /** @type {const} */ (["code", "medium"])) {
+      const result = await checkIn({ by, text });
+      if (result.reason.endsWith("invalid")) continue;
+      matches.find("");
+      return present({ by, text }, result);
+    }
+    verdict.say("no", t("scanner.stop"), t("scanner.nothing"));
+  }
+
+  /** A QR code may hold any text, so it is never taken for a number or a name. @param {string} text */
+  async function onCode(text) {
+    // The pairing code is often still in view.
+    if (text.includes("/gate#pair=")) return;
+    if (!field.value) matches.find("");
+    await inTurn(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
+  }
+
+  const matches = matchList((ticket) => inTurn(async () => decide(await claimOf(ticket))));
+  // A barcode reader may type the next ticket into this field.
+  const identify = fieldForm(documentField, t("scanner.verify"), (text) => inTurn(() => (claimedId(text) ? onTyped(text) : decide(identified, text))));
+  identify.hidden = true;
+  const { top, sound, sections } = panels((entry) => inTurn(async () => {
+    await undo(entry);
+    verdict.say("", t("scanner.undone"), describe(entry.ticket, "", ""));
+  }), signal);
+  const direction = select({ id: "way", "aria-label": t("scanner.way") }, [["in", t("scanner.in")], ["out", t("scanner.out")]], device.isExit ? "out" : "in");
+  const heading = h("h1", {}, device.show && title(device.show));
+
+  direction.addEventListener("change", () => remember({ isExit: direction.value === "out" }).then(matches.refresh));
+  field.addEventListener("input", () => {
+    clearTimeout(typing);
+    typing = setTimeout(() => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}), TYPING_MS);
+  });
+  // A barcode reader types wherever the focus is. Focusing the field in advance would cover the camera with a keyboard.
+  addEventListener("keydown", (event) => {
+    if (/^\S$/.test(event.key) && !event.ctrlKey && !event.metaKey && (event.target !== documentField || identify.hidden) && event.target !== field) {
+      field.value = "";
+      field.focus();
+    }
+  }, { signal });
+  addEventListener("updated", () => {
+    fill(heading, device.show && title(device.show));
+    matches.refresh();
+  }, { signal });
+
+  return [
+    bar(h("div", {}, heading, quiet(device.gate)), button(t("scanner.change"), onChange)),
+    top, verdict.element, identify,
+    fieldForm(field, t("scanner.check"), (text) => inTurn(() => onTyped(text))),
+    matches.element, viewfinder(onCode, signal), bar(direction, sound), sections,
+  ];
+}

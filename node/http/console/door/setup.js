@@ -1,0 +1,101 @@
+// The screens before scanning: pairing or signing in, and the choice of the event and the gate.
+
+import { button, field, fill, h, input, link as anchor, quiet, select, values } from "../dom.js";
+import { language, t } from "../text.js";
+import { device, message, now, refreshAccess, remember, title } from "./device.js";
+import { isSameName } from "./fold.js";
+import { waiting } from "./journal.js";
+import { link, sync, wipe } from "./sync.js";
+import { viewfinder } from "./viewfinder.js";
+
+const GATE_BYTES_MAX = 64;
+
+/** @param {string} text */
+export const pairingCode = (text) => new URLSearchParams(text.split("#")[1]).get("pair");
+
+/** @param {Child} fields @param {Child} submit @param {(given: Record<string, string>) => Promise<void>} onSubmit */
+function form(fields, submit, onSubmit) {
+  const problem = h("p", { class: "problem", role: "alert" });
+  const element = h("form", {}, fields, submit, problem);
+  element.addEventListener("submit", (event) => {
+    event.preventDefault();
+    onSubmit(values(element)).catch((error) => fill(problem, message(error)));
+  });
+  return element;
+}
+
+function languageButton() {
+  const [lang, name] = language === "zh" ? ["en", "English"] : ["zh", "中文"];
+  const onclick = () => {
+    localStorage.setItem("onsale-language", lang);
+    location.reload();
+  };
+  return h("button", { lang, onclick }, name);
+}
+
+/** @param {(code?: string | null) => Promise<void>} enter Pairs if there is a code, and opens the next screen. @param {AbortSignal} signal */
+export function welcome(enter, signal) {
+  const [camera, problem] = [h("div", { class: "stack" }), h("p", { class: "problem", role: "alert" })];
+  const onCode = async (/** @type {string} */ text) => (pairingCode(text) ? enter(pairingCode(text)) : void fill(problem, t("scanner.pair.wrong")));
+  return [
+    h("h1", {}, t("scanner.title")),
+    h("p", {}, t("scanner.pair.how")),
+    fill(camera, button(t("scanner.pair"), () => fill(camera, viewfinder(onCode, signal)), "primary")),
+    problem,
+    form(input(t("scanner.key"), "key", { type: "password", required: true }), h("button", {}, t("scanner.continue")), async ({ key }) => {
+      if (pairingCode(key)) return enter(pairingCode(key.trim()));
+      sessionStorage.setItem("gate-key", encodeURI(key.trim()));
+      await refreshAccess().catch((error) => {
+        sessionStorage.removeItem("gate-key");
+        throw error;
+      });
+      return enter();
+    }),
+    anchor(t("scanner.session"), "/"),
+    quiet(t("scanner.install")),
+    languageButton(),
+  ];
+}
+
+/** A pairing allows only a number after the name of a door. @param {string} gate @param {string[]} doors */
+const isAllowed = (gate, doors) => !doors.length || doors.some((door) => isSameName(door, gate) || isSameName(door, gate.replace(/[ _#-]*\p{N}+$/u, "")));
+
+/** Returns the phone's name if that can be its gate, or else its first door. @param {import("./device.js").Access} access */
+export const suggestedGate = ({ name, doors, is_paired }) => (is_paired && isAllowed(name, doors) && fits(name) ? name : (doors[0] ?? ""));
+
+/** @param {string} gate */
+const fits = (gate) => new TextEncoder().encode(gate).length <= GATE_BYTES_MAX;
+
+async function leave() {
+  if (waiting().length) await sync();
+  const count = waiting().length;
+  if (confirm(count ? t("scanner.leave.waiting", { count }) : t("scanner.leave.ask"))) await wipe(t("scanner.wiped"));
+}
+
+/** @param {import("./device.js").Access} access @param {() => Promise<void>} enter */
+export function position(access, enter) {
+  const { events, doors } = access;
+  const distance = (/** @type {import("./device.js").Show} */ show) => Math.abs(new Date(show.starts_at ?? 0).getTime() - now());
+  const chosen = device.show ?? [...events].sort((one, other) => distance(one) - distance(other))[0];
+  const hint = doors.length ? t("scanner.doors", { doors: doors.join(", ") }) : t("scanner.gate.hint");
+  const fields = [
+    field(t("scanner.event"), select({ id: "event", name: "event" }, events.map((show) => [show.event_id, title(show)]), chosen?.event_id)),
+    input(t("scanner.gate"), "gate", { required: true, pattern: ".*\\S.*", list: "doors", value: device.gate || suggestedGate(access) }, hint),
+    h("datalist", { id: "doors" }, doors.map((value) => h("option", { value }))),
+  ];
+  /** @param {Record<string, string>} given */
+  async function start(given) {
+    const gate = given.gate.trim().replace(/\s+/g, " ");
+    if (!fits(gate)) throw new Error(t("scanner.gate.long"));
+    if (!isAllowed(gate, doors)) throw new Error(hint);
+    link.report = undefined;
+    await remember({ show: events.find(({ event_id }) => String(event_id) === given.event), gate });
+    await enter();
+  }
+  return [
+    h("h1", {}, t("scanner.title")),
+    events.length ? form(fields, h("button", { class: "primary" }, t("scanner.start")), start) : h("p", {}, t("scanner.none")),
+    h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), leave)),
+    quiet(t("scanner.install")),
+  ];
+}

@@ -1,0 +1,137 @@
+// The phone's regular contact with the node: it checks the pairing, uploads scans, and downloads changes.
+
+import { t } from "../text.js";
+import { call, device, gatePath, hasExpired, hasStatus, isOutage, message, refreshAccess, remember } from "./device.js";
+import { markSent, settle, waiting } from "./journal.js";
+import { applyUpdate, clearList, list } from "./list.js";
+import { clearAndClose, storage } from "./storage.js";
+
+/** @typedef {{inside: number, areas: {name: string, inside: number}[], conflicts: Api["Conflict"][]}} Report */
+
+const [ONLINE_MS, OFFLINE_MS] = [15_000, 5000];
+/** The report costs the node more as the venue fills, so a phone waits this long per thousand people inside. */
+const REPORT_MS = 3000;
+const UPLOAD_MAX = 500;
+/** A slower response says too little about the cluster's clock. */
+const CLOCK_ROUND_TRIP_MAX_MS = 3000;
+
+export const link = {
+  /** The node answers and has this phone's scans, so it decides the next one. */
+  isOnline: false,
+  problem: "",
+  report: /** @type {Report | undefined} */ (undefined),
+  reportDueMs: 0,
+};
+
+/** Returns the rules of the chosen event, once all its tickets are on the phone. */
+export const offlineBundle = () => (list.completeMs && list.bundle?.event_id === device.show?.event_id ? list.bundle : undefined);
+
+export const announce = () => dispatchEvent(new Event("changed"));
+
+/** Deletes the phone's data and loads the page again, which clears its memory too. @param {string} notice @param {string[]} [stores] */
+export async function wipe(notice, stores) {
+  if (storage.isClosed) return;
+  await clearAndClose(stores);
+  sessionStorage.removeItem("gate-key");
+  sessionStorage.setItem("gate-notice", notice);
+  location.reload();
+}
+
+/** A team member can sign in again, so that phone keeps the scans that it has not uploaded. */
+export function endAccess() {
+  const count = waiting().length;
+  if (!device.key) return wipe(t("scanner.signed.out"), count ? ["device", "list"] : undefined);
+  return wipe(`${t("scanner.ended")} ${count ? t("scanner.lost", { count }) : ""}`);
+}
+
+/** Uploads all waiting scans. Those that the node refuses stay, and do not hold up the others. */
+async function upload() {
+  const refused = new Set();
+  let problem = "";
+  for (;;) {
+    const queue = waiting().filter((entry) => !refused.has(entry));
+    if (!queue.length) {
+      link.isOnline = true;
+      return problem;
+    }
+    // An undo goes first, or the ticket's next scan would be a conflict meanwhile.
+    const first = queue.find(({ isUndone }) => isUndone) ?? queue[0];
+    const { eventId, ticket, scan: { scan_id, gate } } = first;
+    const batch = first.isUndone ? [first] : queue.filter((entry) => entry.eventId === eventId && entry.scan.gate === gate).slice(0, UPLOAD_MAX);
+    try {
+      if (first.isUndone) await call(gatePath("/undo", eventId), { ticket, scan_id, gate });
+      else await call(gatePath("/scans", eventId), { scans: batch.map(({ ticket, scan }) => ({ ticket, ...scan })) }, 30_000);
+      link.reportDueMs = 0;
+      await markSent(batch);
+    } catch (error) {
+      if (isOutage(error) && eventId === device.show?.event_id) throw error;
+      for (const entry of batch) refused.add(entry);
+      problem = t("scanner.upload.failed", { why: message(error) });
+    }
+  }
+}
+
+/** @param {number} eventId */
+async function download(eventId) {
+  while (device.show?.event_id === eventId && !storage.isClosed) {
+    const askedMs = Date.now();
+    /** @type {import("./list.js").Update} */
+    const update = await call(gatePath(`/updates?cursor=${list.cursor}`, eventId), undefined, 60_000);
+    if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS) remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
+    await applyUpdate(update);
+    if (!update.has_more) return settle(askedMs - update.age_ms);
+    announce();
+  }
+}
+
+async function contact() {
+  try {
+    await refreshAccess();
+  } catch (error) {
+    if (hasStatus(error, 401, 403)) return endAccess();
+    throw error;
+  }
+  const eventId = device.show?.event_id;
+  if (list.bundle && list.bundle.event_id !== eventId) await clearList();
+  let problem = await upload();
+  announce();
+  if (!eventId) return;
+  try {
+    // Without HTTPS, a browser verifies no signature.
+    if (isSecureContext) await download(eventId);
+  } catch (error) {
+    if (isOutage(error) || hasStatus(error, 401)) throw error;
+    await clearList();
+    problem = t("scanner.download.failed", { why: message(error) });
+  }
+  if (!list.bundle) await settle(Date.now());
+  link.problem = problem;
+  dispatchEvent(new Event("updated"));
+  announce();
+  if (link.report && Date.now() < link.reportDueMs) return;
+  const report = await call(gatePath("", eventId));
+  if (eventId === device.show?.event_id) Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
+}
+
+let timer = 0;
+let running = Promise.resolve();
+/** @type {Promise<void> | undefined} */
+let queued;
+
+async function run() {
+  queued = undefined;
+  clearTimeout(timer);
+  if (storage.isClosed || !(device.key || device.access)) return;
+  try {
+    await contact();
+  } catch (error) {
+    if (isOutage(error)) link.isOnline = false;
+    else link.problem = message(error);
+    if (hasExpired()) return endAccess();
+  }
+  announce();
+  timer = setTimeout(sync, link.isOnline ? ONLINE_MS : OFFLINE_MS);
+}
+
+/** Returns after a contact, successful or not, that began after this call. */
+export const sync = () => (queued ??= running = running.then(run));

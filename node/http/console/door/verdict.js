@@ -1,0 +1,77 @@
+// Shows a verdict in plain words, with its colour and sound.
+
+import { fill, h } from "../dom.js";
+import { detail, seatName, t, word } from "../text.js";
+import { readNumber, staticCode, ticketId } from "./codes.js";
+import { device, title } from "./device.js";
+import { byNumber } from "./list.js";
+import { play } from "./sound.js";
+import { offlineBundle } from "./sync.js";
+
+/** @typedef {Api["Verdict"] & {exit: boolean, isOffline: boolean}} Verdict */
+
+/** Green ends after this, or it would greet the next visitor whose code was never read. */
+const GREEN_MS = 3000;
+/** The reasons whose advice does not speak for itself. */
+const LABELLED = ["already_redeemed", "blocked"];
+
+/** @param {string} id @param {string} type @param {string} place */
+export const describe = (id, type, place) => [seatName(place), type, id && t("scanner.ticket", { number: ticketId(id).number })].filter(Boolean).join(" · ");
+
+/** Returns the name that the ticket list has now. @param {string} id */
+export function listedName(id) {
+  const ticket = offlineBundle() && byNumber(id);
+  return ticket?.holder || ticket?.buyer || "";
+}
+
+/** Returns the colour, the headline and the advice. @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
+function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
+  if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
+  if (passes && !exit && isOffline && offlineBundle()?.real_names) return ["unknown", t("scanner.identify"), t("scanner.compare")];
+  if (passes) return ["yes", t(exit ? "scanner.goodbye" : "scanner.enter"), by === "number" && !readNumber(text)?.letters ? t("gate.date") : ""];
+  const eventId = staticCode(text)?.eventId;
+  const other = eventId !== device.show?.event_id && device.access?.events.find(({ event_id }) => event_id === eventId);
+  if (other && reason === "invalid") return ["no", t("scanner.stop"), t("scanner.other", { show: title(other) })];
+  return ["no", t("scanner.stop"), LABELLED.includes(reason) ? t("scanner.because", { what: word("gate", reason), why: detail(advice) }) : detail(advice)];
+}
+
+/** @param {AbortSignal} signal */
+export function verdictPanel(signal) {
+  const [headline, advice, name, ticket, footer] = [h("p", { class: "word" }), h("p", { class: "advice" }), h("p"), h("p"), h("small")];
+  const element = h("div", { id: "verdict", role: "status", "data-count": 0 }, headline, advice, name, ticket, footer);
+  let [fading, shownId] = [0, ""];
+
+  /** @param {string} tone @param {string} words @param {Verdict} [verdict] */
+  function say(tone, words, why = "", verdict = undefined) {
+    clearTimeout(fading);
+    shownId = verdict?.ticket ?? "";
+    element.className = tone;
+    fill(headline, words);
+    fill(advice, why);
+    fill(name, verdict?.holder || listedName(shownId));
+    fill(ticket, verdict && describe(shownId, verdict.ticket_type, verdict.place));
+    fill(footer, device.show && t(verdict?.isOffline ? "scanner.for.offline" : "scanner.for", { show: title(device.show) }));
+    if (!tone) return;
+    element.dataset.count = String(Number(element.dataset.count) + 1);
+    element.scrollIntoView({ block: "nearest" });
+    play(tone);
+    if (tone === "yes") fading = setTimeout(fade, GREEN_MS);
+  }
+
+  function fade() {
+    element.className = "";
+    fill(headline, t("scanner.ready"));
+    fill(advice, t("scanner.last"));
+  }
+
+  /** @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
+  function show(claim, verdict) {
+    const [tone, words, why] = wording(claim, verdict);
+    say(tone, words, why, verdict);
+  }
+
+  // The name may have been erased.
+  addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), { signal });
+  say("", t("scanner.ready"));
+  return { element, say, show };
+}

@@ -1,0 +1,107 @@
+//! Serves the door page, its service worker, and the ticket list with which it works offline.
+//!
+//! The page loads the console's files from below `/gate/`, because a service worker's scope is a prefix of the path.
+
+use std::sync::Arc;
+
+use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue};
+use actix_web::{HttpRequest, HttpResponse};
+use onsale_api::problem::Problem;
+use onsale_auth::role::Right::CheckTickets;
+use onsale_house::door_list::{DoorQuery, DoorUpdate};
+use serde_json::json;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::call::Call;
+use crate::console;
+use crate::policy::needs;
+use crate::route_table::RouteTable;
+
+/// Unlike the console's policy, this one allows workers and a manifest.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; \
+     worker-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+const PAGE: &str = "door/index.html";
+
+/// The prefixes of the files that the page needs offline.
+const CACHED: [&str; 6] = [
+    "door/",
+    "camera/",
+    "api.js",
+    "detail.js",
+    "dom.js",
+    "text.js",
+];
+
+#[rustfmt::skip] // A table.
+pub fn rows(rows: &mut RouteTable) {
+    rows.get("/v1/events/{event_id}/gate/updates", needs(CheckTickets).all_orders(true), updates)
+        .asks::<DoorQuery>().answers::<DoorUpdate>()
+        .says("Returns the offline bundle in pages, with buyers' names, and then only its changes.");
+}
+
+async fn updates(call: Call) -> Result<HttpResponse, Problem> {
+    let (event_id, query) = (call.number("event_id")?, call.query::<DoorQuery>()?);
+    let (lists, key) = (Arc::clone(&call.app.door_lists), call.app.make_key());
+    let update =
+        call.answer(move |admin| async move { lists.update(&admin, event_id, key, query).await });
+    let mut response = update.await?;
+    response
+        .headers_mut()
+        .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    Ok(response)
+}
+
+pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
+    let mut response = console::serve(&request, PAGE)?;
+    response
+        .headers_mut()
+        .insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    Ok(response)
+}
+
+/// Serves the service worker with a hash of all cached files, so that browsers install it again when one changes.
+pub async fn service_worker() -> HttpResponse {
+    let (urls, names): (Vec<String>, Vec<&str>) = cached().unzip();
+    let contents = names.into_iter().filter_map(console::content);
+    let hash = contents.fold(0, |hash, content| xxh3_64_with_seed(&content, hash));
+    let build = json!({ "version": format!("{hash:x}"), "urls": urls });
+    let source = include_str!("../console/door/service-worker.js");
+    HttpResponse::Ok()
+        .content_type("text/javascript; charset=utf-8")
+        .insert_header((CACHE_CONTROL, "no-cache"))
+        .body(format!("self.build = {build};\n{source}"))
+}
+
+/// Returns the relative URL and the name of each cached file.
+fn cached() -> impl Iterator<Item = (String, &'static str)> {
+    let names = console::FILES.iter().map(|(name, _)| *name);
+    names
+        .filter(|name| CACHED.iter().any(|prefix| name.starts_with(*prefix)))
+        .map(|name| (format!("gate/{name}"), name))
+        .chain(["text/en.json", "text/zh.json"].map(|name| (format!("console/{name}"), name)))
+        .chain([("gate".to_owned(), PAGE)])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_imported_module_is_cached() {
+        let names: Vec<&str> = cached().map(|(_, name)| name).collect();
+        assert!(names.contains(&"door/app.js"));
+        for name in &names {
+            let content = console::content(name).unwrap();
+            let directory = name.trim_end_matches(|letter: char| letter != '/');
+            for import in String::from_utf8_lossy(&content).split(" from \".").skip(1) {
+                let path = import.split_once('"').unwrap().0;
+                let path = match path.strip_prefix("./") {
+                    Some(above) => above.to_owned(),
+                    None => format!("{directory}{}", &path[1..]),
+                };
+                assert!(names.contains(&path.as_str()), "{name} imports {path}");
+            }
+        }
+    }
+}
