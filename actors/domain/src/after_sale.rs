@@ -9,6 +9,7 @@ mod invoice;
 mod lineage;
 mod money;
 mod outbox;
+mod rebooking;
 mod state;
 mod ticket_records;
 mod undelivered;
@@ -23,6 +24,7 @@ pub use invoice::{
 pub use lineage::Lineage;
 pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
 pub use outbox::{Anomaly, CodeChange, OutboxEntry, OutboxTopic, Position, Unusual};
+pub use rebooking::{Rebooked, Rebooking, TradeIn};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
 pub use ticket_records::{Mark, Offer, TicketRecord};
@@ -110,6 +112,8 @@ pub struct AfterSaleHeader {
     /// The earliest time for the next notifications of the waiting list, Unix milliseconds.
     pub waitlist_next_ms: u64,
     pub imports: crate::import::Imports,
+    /// The unfinished exchanges from other events.
+    pub rebookings: Vec<Rebooking>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -136,7 +140,7 @@ pub struct Tally {
 }
 
 stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
-    added 3: schedule default_email room_options waitlist_next_ms imports);
+    added 3: schedule default_email room_options waitlist_next_ms imports rebookings);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(Tally: entered returned exchanged resold);
 
@@ -196,6 +200,7 @@ impl AfterSale {
                 at_ms,
                 subject,
                 what,
+                delivered: 0,
             });
         }
     }

@@ -6,6 +6,8 @@ mod invoices;
 mod letterhead;
 mod messages;
 mod notices;
+mod order_messages;
+pub use self::order_messages::Channels;
 mod preview;
 mod reversals;
 mod staff_email;

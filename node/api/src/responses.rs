@@ -35,7 +35,7 @@ pub use self::after_sale::*;
 pub use self::box_office::*;
 pub use self::catalogue::*;
 pub use self::check_in::*;
-pub use self::emails::{EmailList, EmailSummary, TestMessageSent};
+pub use self::emails::{EmailList, EmailSummary, MessageState, OrderMessage, TestMessageSent};
 pub use self::events::{Applied, ChangedEvent, EventEntry, EventList, EventSummary, SeatCounts};
 pub use self::feature_flags::*;
 pub use self::forecast::{

@@ -128,12 +128,13 @@ impl Order {
                 newest.revision > 0 && newest.related(event_id, &shown.order_id) != shown
             });
         let link = newest.map_or(shown, |newest| newest.related(event_id, &shown.order_id));
-        let is_owner = link.is_of_browser(cx)
+        // Staff cannot make a new link, so after they change the address, only a sign-in opens the order.
+        let needs_sign_in = link.revision < details.email_changes;
+        let is_owner = (link.is_of_browser(cx) && !needs_sign_in)
             || sign_in::email(cx)
                 .is_some_and(|email| sign_in::address(&contact.mail) == Some(email));
-        // An erasure removes the newest link, but not the count of changes.
-        let is_outdated = details.contact.is_none() && shown.revision < details.email_changes;
-        if is_outdated || (newest.is_some() && !is_owner) {
+        // An erasure removes the newest link and the address, but not the count of changes.
+        if (needs_sign_in || newest.is_some()) && !is_owner {
             return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
         }
         let mut tickets = tickets(cx, event_id, link.id(), Vec::new()).await?;

@@ -44,3 +44,12 @@ interface Page {
   /** The part of the address behind the page's name. */
   rest: string;
 }
+
+/** What the parts of an order's page are given. */
+interface OrderView {
+  page: Page;
+  /** The order's path in the API. */
+  path: string;
+  order: Api["Case"];
+  tariff: Api["Tariff"];
+}

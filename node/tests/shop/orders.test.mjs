@@ -84,6 +84,23 @@ check(12, "a sign-in on another device lists all orders", async ({ language, clu
   assert.doesNotMatch(await page.content(), /Lovelace|twelve-/);
 });
 
+check(12, "an address that staff correct ends the old link, and opens the order by sign-in", async ({ language, cluster, url, tab, text }) => {
+  const [typo, email] = ["slip", "fixed"].map((name) => `${name}-${language}@example.org`);
+  const [id, page] = [await cluster.event({ policy: POLICY }), await tab()];
+  const order = await buy(page, url(`/e/${id}/tickets`), { email: typo, quantity: 1 });
+  const { subject: orderId } = await cluster.email(typo);
+  await cluster.call("PATCH", `/v1/events/${id}/orders/${orderId}/contact`, { email });
+  await page.goto(order);
+  await page.getByText(text("orders.replaced_link")).waitFor();
+  assert.doesNotMatch(JSON.stringify(await cluster.call("POST", "/v1/subjects/export", { email: typo })), /fixed-/);
+
+  await page.goto((await cluster.email(email)).links[0]);
+  await page.fill("input[name=code]", (await askForEmail(page, cluster, email)).code);
+  await submit(page);
+  await page.click("main a[href*='/o/']");
+  assert.ok(await cluster.accepts(id, await scan(page.locator(".qr"))));
+});
+
 check(12, "a corrected address ends the old links and codes", async ({ language, cluster, url, tab, text }) => {
   const [typo, email] = ["typo", "right"].map((name) => `${name}-${language}@example.org`);
   const [id, page, stranger] = [await cluster.event({ policy: POLICY }), await tab(), await tab()];

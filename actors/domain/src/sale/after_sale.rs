@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::after_sale::{
-    AfterSaleHeader, Case, EventStatus, LeaseStage, OutboxEntry, Position, Tally, Unusual,
+    AfterSaleHeader, Case, EventStatus, LeaseStage, OutboxEntry, OutboxTopic, Position, Tally,
+    Unusual,
 };
 use crate::ids::OrderId;
 use crate::ledger::Ledger;
@@ -79,6 +80,19 @@ impl Sale {
 
     pub fn news(&self, number: u32) -> Option<OutboxEntry> {
         self.after_sale.outbox.get(number as usize).copied()
+    }
+
+    /// Returns the outbox entries about the order with this number, each after its index. The iterator searches a
+    /// cheap copy of the outbox, so the sale need not wait for it.
+    pub fn outbox_of(&self, order: u32) -> impl Iterator<Item = (u32, OutboxEntry)> + Send + use<> {
+        let outbox = self.after_sale.outbox.clone();
+        (0..self.news_len()).filter_map(move |index| {
+            let entry = *outbox.get(index as usize)?;
+            let is_own = entry.subject == order
+                && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)
+                && !entry.what.is_for_visitor();
+            is_own.then_some((index, entry))
+        })
     }
 
     pub fn news_len(&self) -> u32 {

@@ -213,6 +213,7 @@ impl Sale {
             let entry = OutboxEntry {
                 at_ms: self.now_ms,
                 subject: bill.sold.count(),
+                delivered: 0,
                 what: OutboxTopic::Invoiced {
                     number: self.invoices(order).len() as u32,
                 },

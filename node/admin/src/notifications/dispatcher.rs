@@ -41,6 +41,15 @@ pub(crate) const NO_SERVER: &str = "(no email server)";
 /// The time between two records of progress. A new leader repeats what was sent after the last one.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
 
+/// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
+pub(crate) const CHANNELS: [(Carries, u8, &str); 5] = [
+    (Carries::Mail, 1, "email"),
+    (Carries::Sms, 2, "sms"),
+    (Carries::Paper, 4, "paper"),
+    (Carries::Invoices, 8, "invoice"),
+    (Carries::Orders, 16, "webhook"),
+];
+
 pub struct Dispatcher {
     /// Weak, because the sales keep the dispatcher.
     place: Weak<ClusterRouter>,

@@ -35,3 +35,24 @@ pub struct TestMessageSent {
     /// The node that sent it.
     pub node_id: u64,
 }
+
+#[derive(Serialize, JsonSchema)]
+pub struct OrderMessage {
+    pub sequence: u32,
+    /// `email`, `sms`, `paper`, `invoice` or `webhook`.
+    pub channel: &'static str,
+    pub state: MessageState,
+    /// The last error, if any.
+    pub cause: String,
+}
+
+/// `sent` means that the destination accepted the message. Version 0.2 did not record that, so it may be `unknown`.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum MessageState {
+    Waiting,
+    Sent,
+    Failed,
+    NotSent,
+    Unknown,
+}

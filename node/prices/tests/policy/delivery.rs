@@ -173,3 +173,28 @@ fn a_late_record_undoes_neither_a_dismissal_nor_a_redelivery() {
         (0, 0)
     );
 }
+
+#[test]
+fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
+    let mut shop = Shop::new("");
+    set_default(&mut shop, "mail");
+    let order = buy_with_address(&mut shop);
+    buy_with_address(&mut shop);
+    shop.serve(ResendOrder { order }).unwrap();
+    let attempts = Attempts {
+        destination: "mail".into(),
+        next: 3,
+        delivered: vec![0, 2, 3, 99],
+        channel: 1,
+        ..Attempts::default()
+    };
+    shop.serve(RecordAttempts { attempts }).unwrap();
+    let entries = shop
+        .sale
+        .outbox_of(0)
+        .map(|(index, entry)| (index, entry.delivered));
+    assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
+
+    shop.ask(Command::CancelOrder { order }).unwrap();
+    assert!(shop.serve(ResendOrder { order }).is_err());
+}

@@ -90,10 +90,24 @@ fn settled(night: &Night, waiting: u32, undelivered: usize) -> Vec<Value> {
     })
 }
 
+/// Returns the states of the messages in an order's timeline.
+fn message_states(night: &Night, order_id: &[u8]) -> Vec<Value> {
+    let order = uuid::Uuid::from_slice(order_id).unwrap();
+    let path = format!("/v1/events/{}/orders/{order}/timeline", night.event);
+    until("the timeline is read", || {
+        let asked = crate::admin::ask::Asked::by(&night.local, "GET", &path);
+        let timeline = asked.send_to(&night.local.nodes()[0].http_address).json();
+        let steps = timeline["steps"].as_array()?.iter();
+        Some(Vec::from_iter(
+            steps.filter_map(|step| step["message"].get("state").cloned()),
+        ))
+    })
+}
+
 #[test]
 fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     let mut night = Night::open(Config::default(), "");
-    buy(&night, "early");
+    let early = buy(&night, "early");
     settled(&night, 0, 0);
 
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -123,7 +137,8 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         night.revive(node);
     }
 
-    let [typo, gone, ..] = ["typo", "gone", "gone", "ada"].map(|name| buy(&night, name));
+    let [typo, gone, dismissed, delivered] =
+        ["typo", "gone", "gone", "ada"].map(|name| buy(&night, name));
     settled(&night, 1, 3);
     assert_eq!(take(), ["ada"]);
     night.kill_leader();
@@ -144,6 +159,15 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         );
     }
 
+    for (order, state) in [
+        (&early, "not_sent"),
+        (&typo, "waiting"),
+        (&gone, "failed"),
+        (&delivered, "sent"),
+    ] {
+        assert_eq!(message_states(&night, order), [state]);
+    }
+
     let resend = format!(
         "notifications resend EVENT relay {} --to",
         listed[0]["sequence"]
@@ -161,6 +185,8 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     night.ctl("notifications dismiss EVENT relay --all");
     settled(&night, 0, 0);
     assert_eq!(take(), ["bob", "cy"]);
+    assert_eq!(message_states(&night, &gone), ["sent"]);
+    assert_eq!(message_states(&night, &dismissed), ["not_sent"]);
 
     night
         .local

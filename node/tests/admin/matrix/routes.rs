@@ -392,6 +392,13 @@ impl Route {
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
             (_, "/orders/{order_id}/take-back") => json!({ "reason": "ill" }),
             (_, "/orders/{order_id}/reversals/{index}/note") => json!({ "note": "Wrong night" }),
+            (
+                _,
+                "/orders/{order_id}/counter-refund" | "/orders/{order_id}/counter-refund/quote",
+            ) => json!({ "method": "cash" }),
+            (_, "/orders/{order_id}/exchange" | "/orders/{order_id}/exchange/quote") => {
+                json!({ "seats": [{ "section": 0, "seat": 0 }] })
+            }
             (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
             (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
             (_, "/orders/{order_id}/refund-paid") => json!({ "amount": "1" }),

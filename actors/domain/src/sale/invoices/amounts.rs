@@ -12,7 +12,7 @@ use crate::ticket::Ticket;
 
 impl Sale {
     /// Returns what the buyer has paid for an order and has not got back.
-    pub(super) fn paid_amounts(&self, order: OrderId) -> InvoiceAmounts {
+    pub fn paid_amounts(&self, order: OrderId) -> InvoiceAmounts {
         let (money, mut amounts) = (self.money_of(order), self.funded_amounts(order));
         let taxes = taxes_in(&money.posted_for_kept);
         for (rate_ppm, gross) in money.retained_by_rate() {

@@ -73,6 +73,7 @@ struct Item {
     state: State,
     is_changed: bool,
     is_superseded: bool,
+    is_delivered: bool,
     /// The failures since the destination last worked, and the cause of the last.
     failures: u32,
     error: String,
@@ -233,7 +234,10 @@ impl Queue {
         let item = self.item(turn);
         item.state = State::Waiting;
         match outcome {
-            Outcome::Delivered => item.end(State::Finished),
+            Outcome::Delivered => {
+                item.is_delivered = true;
+                item.end(State::Finished);
+            }
             Outcome::Obsolete => {
                 item.end(State::Finished);
                 self.unlink(turn);
@@ -343,6 +347,9 @@ impl Queue {
             }
             listed += usize::from(is_listed);
             item.is_changed = false;
+            progress
+                .delivered
+                .extend(item.is_delivered.then_some(sequence));
             match item.state {
                 State::Waiting | State::Sending => progress.retrying.push(item.message.clone()),
                 State::Failed => progress.failed.push(item.message.clone()),

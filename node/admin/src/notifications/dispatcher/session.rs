@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::destination::{Attempted, Destination, MakeLetterhead, Source, is_webhook};
 use super::queue::{Overtaking, Queue, Turn};
-use super::{Dispatcher, RECORD_EVERY, serves};
+use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
 use crate::notifications::messages::{Draft, Letterhead, SaleFacts};
 
 /// The most outbox entries that one read of the sale examines.
@@ -231,7 +231,9 @@ impl<'a> Session<'a> {
             };
             Service::RecordDelivery { delivery }
         } else {
+            let carries = self.destination.config.carries;
             let attempts = Attempts {
+                channel: (CHANNELS.iter().find(|it| it.0 == carries)).map_or(0, |it| it.1),
                 destination,
                 trials,
                 ..progress

@@ -533,6 +533,7 @@ fn closed_sale_sends_no_reminder() {
         at_ms: NOW_MS,
         subject: 0,
         what: OutboxTopic::Reminder,
+        delivered: 0,
     };
     assert!(Facts::of(&sale, reminder, None).is_some());
     let close = Request {

@@ -233,3 +233,17 @@ fn only_a_run_of_unclear_recipient_errors_pauses_the_destination() {
         assert_eq!(run.received.len(), recipients as usize);
     }
 }
+
+#[test]
+fn only_accepted_messages_are_recorded_as_delivered() {
+    let mut queue = Queue::new(&Position::default(), Overtaking::Free, 1);
+    queue.extend(&[(1, None), (2, None), (3, None), (4, None)], 4, 0);
+    queue.supersede(1);
+    let refused = Outcome::Undelivered(Undelivered::Refused("550".into()));
+    for outcome in [Outcome::Obsolete, Outcome::Delivered, refused] {
+        let turn = queue.next(0).unwrap();
+        queue.begin(turn);
+        queue.settle(turn, outcome, 0);
+    }
+    assert_eq!(queue.take_progress().unwrap().delivered, [3]);
+}
