@@ -19,7 +19,7 @@ use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_place;
 use tickets::kit::Listed;
 use tickets::{EventKey, NAMESAKES_MAX, TicketId, Verdict};
-use units::text::{Search, person};
+use units::text::{self, Search, person};
 
 const MATCHES_MAX: usize = 100;
 const QUERY_BYTES_MAX: usize = 1_000;
@@ -74,32 +74,43 @@ fn page(sale: &Sale, from: u32) -> (Vec<Encrypted>, Option<u32>) {
     (page, None)
 }
 
-/// Stops once it has found more than `MATCHES_MAX` tickets.
+/// How well a name matches, the best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    WholeWords,
+    Part,
+}
+
+/// Returns the best matches, and one more than `MATCHES_MAX` if there are more. `Oliver` must not hide `Li`.
 async fn by_name(
     admin: &Admin,
     replica: &SaleHandle,
-    is_wanted: impl Fn(&str) -> bool + Clone + Send + 'static,
+    rank: impl Fn(&str) -> Option<Rank> + Clone + Send + 'static,
 ) -> Answer<Vec<Named<String>>> {
-    let (mut found, mut next) = (Vec::<Named<String>>::new(), Some(0));
-    while let Some(from) = next
-        && found.len() <= MATCHES_MAX
-    {
+    let (mut found, mut next) = (Vec::<(Rank, Named<String>)>::new(), Some(0));
+    while let Some(from) = next {
         let (tickets, after) = admin.look(replica, move |sale, _| page(sale, from)).await?;
-        let (decryptor, is_wanted) = (admin.sight(replica.id().0), is_wanted.clone());
-        let matching = apart(move || -> Result<Vec<Named<String>>, Rejection> {
-            let all = tickets.iter().map(|named| decrypt(&decryptor, named));
-            let mut all = all.collect::<Result<Vec<_>, _>>()?;
-            all.retain(|named| {
-                [&named.holder, &named.buyer]
+        let (decryptor, rank) = (admin.sight(replica.id().0), rank.clone());
+        let matching = apart(move || {
+            let mut matching = Vec::new();
+            for ticket in &tickets {
+                let named = decrypt(&decryptor, ticket)?;
+                let names = [named.holder.as_str(), named.buyer.as_str()];
+                let best = names
                     .into_iter()
-                    .any(|name| !name.is_empty() && is_wanted(name))
-            });
-            Ok(all)
+                    .filter(|name| !name.is_empty())
+                    .filter_map(&rank)
+                    .min();
+                matching.extend(best.map(|best| (best, named)));
+            }
+            Ok::<_, Rejection>(matching)
         });
         found.extend(matching.await?.map_err(Problem::rejected)?);
-        next = after;
+        found.sort_by_key(|(rank, _)| *rank);
+        found.truncate(MATCHES_MAX + 1);
+        next = after.filter(|_| !matches!(found.get(MATCHES_MAX), Some((Rank::WholeWords, _))));
     }
-    Ok(found)
+    Ok(found.into_iter().map(|(_, named)| named).collect())
 }
 
 async fn describe(
@@ -161,13 +172,24 @@ pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorM
         return Err(Problem::bad_request("q: must be 1,000 bytes or fewer").into());
     }
     let (replica, words) = (admin.proved(event_id).await?, Search::new(&query));
+    let typed = text::words(&query);
     let exact = admin.look(&replica, move |sale, now_ms| {
         identified(sale, event_id, query.trim(), now_ms).map(|ticket| encrypted(sale, ticket))
     });
     let found = match exact.await? {
         Some(named) => vec![decrypt(&admin.sight(event_id), &named).map_err(Problem::rejected)?],
         None if words.is_empty() => Vec::new(),
-        None => by_name(admin, &replica, move |name: &str| words.matches([name])).await?,
+        None => {
+            let rank = move |name: &str| {
+                let own = words.matches([name]).then(|| text::words(name))?;
+                Some(if typed.iter().all(|word| own.contains(word)) {
+                    Rank::WholeWords
+                } else {
+                    Rank::Part
+                })
+            };
+            by_name(admin, &replica, rank).await?
+        }
     };
     if found
         .iter()
@@ -192,7 +214,7 @@ pub async fn redeem(
     };
     let replica = admin.replica(event_id)?;
     let found = by_name(admin, &replica, move |name: &str| {
-        person::same(&typed, name)
+        person::same(&typed, name).then_some(Rank::WholeWords)
     })
     .await?;
     let are_alike = found

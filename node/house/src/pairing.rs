@@ -75,7 +75,7 @@ pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Ans
         return Err(Problem::bad_request("events: must all belong to one organiser").into());
     }
     let limits = PairingLimits {
-        until_ms: end_ms(admin, by, request.until.as_deref(), &events)?,
+        until_ms: end_ms(admin, by, request.until.as_deref(), &events).await?,
         events: request.events,
         doors: request.doors,
         is_paired: false,
@@ -119,17 +119,24 @@ fn own_end_ms(admin: &Admin, by: &Operator) -> Option<u64> {
     (until_ms != 0).then_some(until_ms)
 }
 
-fn end_ms(
+async fn end_ms(
     admin: &Admin,
     by: &Operator,
     until: Option<&str>,
     events: &[SaleEntry],
 ) -> Result<u64, Problem> {
     let Some(until) = until else {
-        let times = events
-            .iter()
-            .flat_map(|event| [event.starts_at_ms, event.details.ends_at_ms]);
-        let last_ms = times.fold(admin.now_ms() as i64, i64::max) as u64;
+        let mut last_ms = admin.now_ms();
+        for event in events {
+            last_ms = last_ms.max(event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64);
+            // Entry rules may admit people for days after the start.
+            if let Ok(replica) = admin.replica(event.sale_id) {
+                last_ms = admin
+                    .look(&replica, move |sale, _| sale.ends_ms(last_ms))
+                    .await
+                    .unwrap_or(last_ms);
+            }
+        }
         return Ok(own_end_ms(admin, by)
             .unwrap_or(u64::MAX)
             .min(last_ms + AFTER_EVENT_MS));

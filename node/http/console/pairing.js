@@ -9,6 +9,12 @@ import { dated, momentOf, t, time } from "./text.js";
 
 const DAY_MS = 86400000;
 
+/** @param {string} text */
+const doorsIn = (text) => text.split(/[,;，；、]/).map((door) => door.trim()).filter(Boolean);
+
+/** @param {string} name */
+const folded = (name) => name.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+
 /** Shows a pairing code until a phone has used it or it has expired.
  * @param {Api["NewPairing"]} made @param {() => Promise<Api["Pairing"][]>} refresh */
 function showCode({ pairing, link, qr, problem }, refresh) {
@@ -37,9 +43,16 @@ function pair({ event, zone }, doors, events, refresh) {
   const others = events.filter((one) => one.event_id !== event.event_id && one.organiser === event.organiser
     && !(Date.parse(one.ends_at ?? one.starts_at ?? "") < now() - DAY_MS));
   const offered = [event, ...others];
+  const warning = h("div", { role: "status" });
+  /** @param {{target: HTMLInputElement}} typing */
+  function oninput({ target }) {
+    const unknown = doorsIn(target.value).filter((name) => doors.length && !doors.some((door) => folded(name).startsWith(folded(door))));
+    fill(warning, unknown.length > 0 && callout("warn", t("pairing.doors.unknown", { doors: unknown.join(", ") })));
+  }
   const fields = [
     input(t("pairing.name"), "name", { required: true, maxlength: 64 }, t("pairing.name.hint")),
-    input(t("pairing.doors"), "doors", {}, doors.length ? t("pairing.doors.known", { doors: doors.join(", ") }) : t("pairing.doors.hint")),
+    input(t("pairing.doors"), "doors", { oninput }, doors.length ? t("pairing.doors.known", { doors: doors.join(", ") }) : t("pairing.doors.hint")),
+    warning,
     h("fieldset", {}, h("legend", {}, t("pairing.events")), h("div", { class: "pairing-events" },
       offered.map((one) => check(dated(one.name, one.starts_at_local), `event-${one.event_id}`, one === event)))),
     input(t("pairing.until"), "until", { type: "datetime-local" }, t("pairing.until.hint")),
@@ -48,7 +61,7 @@ function pair({ event, zone }, doors, events, refresh) {
     const made = await send("POST", "/v1/gate/pairings", {
       name: given.name,
       events: offered.map((one) => one.event_id).filter((id) => given[`event-${id}`]),
-      doors: given.doors.split(/[,;，；、]/).filter((door) => door.trim()),
+      doors: doorsIn(given.doors),
       until: given.until ? momentOf(given.until, zone) : undefined,
       console_url: url("/"),
     }, key);

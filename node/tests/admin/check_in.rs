@@ -118,7 +118,12 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     for step in ["leave-test-mode", "open"] {
         house.done("POST", &format!("/v1/events/{event}/{step}"), "");
     }
-    for (quantity, name) in [(2, "Zoë Müller"), (1, "王小明"), (1, "王小明")] {
+    for (quantity, name) in [
+        (2, "Zoë Müller"),
+        (1, "王小明"),
+        (1, "王小明"),
+        (1, "Le Van"),
+    ] {
         sell(&house, event, quantity, name);
     }
     let redeem = |by: &str, text: &str, scan_id: u64| {
@@ -138,6 +143,8 @@ fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
         let found = post(&house, event, "gate/search", json!({ "q": q }));
         assert_eq!(found["tickets"].as_array().unwrap().len(), count, "{q}");
     }
+    let found = post(&house, event, "gate/search", json!({ "q": "le" }));
+    assert_eq!(found["tickets"][0]["buyer"], "Le Van");
     assert_eq!(redeem("name", "Müller", 1), "invalid");
     assert_eq!(redeem("name", "王小明", 1), "ambiguous");
     let reasons = [1, 1, 2, 3].map(|scan_id| redeem("name", "mueller, zoe", scan_id));

@@ -16,12 +16,14 @@ export async function open(page) {
   const [counts, entries] = [h("div", { class: "live" }), h("div", { class: "stack live" })];
   /** @type {string[]} */
   let doors = [];
-  const refresh = () => look().catch(() => {});
+  let restsUntil = 0;
+  /** The node counts every ticket that is inside, so a large crowd is counted less often. */
+  const poll = async () => Date.now() >= restsUntil && look();
 
   const checkOut = () => ask(t("checkin.all"), h("p", {}, t("checkin.all.hint")), async (_, key) => {
     const { checked_out } = await send("POST", `${path}/gate/check-out`, undefined, key);
     notify(t("checkin.all.done", { people: number(checked_out) }));
-    await refresh();
+    await look().catch(() => {});
   }, submit(t("checkin.all"), "danger"));
 
   async function look() {
@@ -29,6 +31,7 @@ export async function open(page) {
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;
+    restsUntil = Date.now() + Math.max(0, inside - 2000);
     fill(counts, stats([
       { label: t("checkin.now"), value: number(inside), icon: "users" },
       { label: t("stage.entered"), value: number(entered), icon: "check" },
@@ -45,7 +48,7 @@ export async function open(page) {
       card(t("report.entries"), report.rows.length ? [reportTable(report, t("report.entries")), exportLinks(`${path}/gate/entries`, {})] : empty("scan", t("gate.none"), t("report.entries.what"))),
     ]);
   }
-  await repeat(signal, 10000, look);
-  const [form, paired] = await Promise.all([checkInForm(page, doors, refresh), phones(page, doors)]);
+  await repeat(signal, 10000, poll);
+  const [form, paired] = await Promise.all([checkInForm(page, doors, () => poll().catch(() => {})), phones(page, doors)]);
   return [counts, h("div", { class: "split reversed" }, h("div", { class: "stack" }, form), h("div", { class: "stack" }, paired, entries))];
 }
