@@ -5,11 +5,12 @@
 use std::sync::Arc;
 
 use actors::SaleHandle;
+use domain::after_sale::Mark;
 use domain::check_in::Reason;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
 use domain::vault::{Envelope, Reading};
-use domain::{Sale, Ticket};
+use domain::{Sale, Ticket, TicketNumber};
 use onsale_admin::{Admin, apart};
 use onsale_api::attendance::{DoorMatch, DoorMatches};
 use onsale_api::operation::Answer;
@@ -149,7 +150,7 @@ async fn describe(
     matches.await
 }
 
-/// Returns the ticket that has this number or current barcode.
+/// Returns the ticket that has this number, wristband or current barcode.
 fn identified(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Ticket> {
     let key = sale
         .ticket_secret()
@@ -163,7 +164,13 @@ fn identified(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
             .ticket(number)
             .ok()
             .filter(|ticket| ticket.generation == 0),
-        None => sale.ticket(TicketId::find(sale, event_id, text)?).ok(),
+        None => {
+            let linked = sale
+                .marked(Mark::medium(text), TicketNumber::default())
+                .next();
+            sale.ticket(TicketId::find(sale, event_id, text).or(linked)?)
+                .ok()
+        }
     }
 }
 

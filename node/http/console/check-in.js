@@ -37,7 +37,9 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
 
   /** @param {string} id @param {{scan_id: number, gate: string}} scan */
   const undo = (id, scan) => action(t("checkin.undo"), async (key) => {
-    await send("POST", `${path}/gate/undo`, { ticket: id, scan_id: scan.scan_id, gate: scan.gate }, key);
+    // Another scanner's ID may be too large for JavaScript. Without one, the node undoes the last scan.
+    const which = Number.isSafeInteger(scan.scan_id) ? { scan_id: scan.scan_id, gate: scan.gate } : {};
+    await send("POST", `${path}/gate/undo`, { ticket: id, ...which }, key);
     fill(verdict, callout("info", t("checkin.undone")));
     ticket.focus();
     await refresh();
