@@ -9,6 +9,7 @@ import { decode, TURNS } from "../../http/console/camera/decode.js";
 import { correct } from "../../http/console/camera/reed-solomon.js";
 import { readSegments } from "../../http/console/camera/segments.js";
 import { readSymbol, VERSION_MAX } from "../../http/console/camera/symbol.js";
+import { qrPath } from "../../shop/static/qr.js";
 import { film, random, SCENES, toRgba } from "./camera/scene.mjs";
 import { each } from "./node.mjs";
 
@@ -81,6 +82,13 @@ for (const [name, scene] of Object.entries({ ...SCENES, ...HARDER })) {
     [120, 35, 128, 10].map(textOf).forEach((text, at) => assert.deepEqual(textsIn(film(encode(text), { ...scene, turn: 20 + 100 * at, axis: 70 * at })), [text]));
   });
 }
+
+test("the shop's rotating codes are read from a screen", () => {
+  for (const text of ["7-1-0-9f3a21.07081804.1111111080", "4294967295-65535-65535-9f3a21.07081804.1111111080"]) {
+    const rows = qrPath(text).split(/M4 \d+\.5/).slice(1).map((row) => row.replace(/([hm])(\d+)( 0)?/g, (_, stroke, count) => stroke.repeat(count)));
+    assert.deepEqual(textsIn(film(paint(37, 37, (x, y) => (rows[y - 4]?.[x - 4] === "h" ? 0 : 255)), SCENES["on a screen"])), [text]);
+  }
+});
 
 test("a stain is corrected, and a larger one gives no text", () => {
   const text = textOf(120);

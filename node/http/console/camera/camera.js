@@ -28,7 +28,8 @@ export function watchCamera(video, { onCode, onState }) {
     Object.assign(video, { muted: true, playsInline: true, srcObject: stream });
     for (let wasMuted; use === current && track.readyState === "live";) {
       // A phone call or another app mutes the track, and may pause the video.
-      if (track.muted !== wasMuted) onState((wasMuted = track.muted) ? "busy" : "on");
+      if (track.muted !== wasMuted) onState(track.muted ? "busy" : "on");
+      wasMuted = track.muted;
       if (video.paused) video.play().catch(() => undefined);
       if (!track.muted && video.readyState >= video.HAVE_CURRENT_DATA && video.videoWidth) {
         const codes = await reader.read(video);
