@@ -4,7 +4,7 @@ import { url } from "../api.js";
 import { button, fill, h } from "../dom.js";
 import { language, t } from "../text.js";
 import { device, hasExpired, hasStatus, loadDevice, message, pair, refreshAccess, remember } from "./device.js";
-import { loadJournal } from "./journal.js";
+import { loadJournal, waiting } from "./journal.js";
 import { loadList } from "./list.js";
 import { scanner } from "./scanner.js";
 import { pairingCode, position, suggestedGate, welcome } from "./setup.js";
@@ -26,6 +26,9 @@ function show(screen, notice = "") {
 const showObstacle = (notice, label, action) => show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
 
 const showPosition = (notice = "") => show(() => device.access && position(device.access, enter), notice);
+
+/** A weak network may interrupt the installation, so each contact tries again. */
+const install = () => storage.hasPage || navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }).catch(() => {});
 
 const keepAwake = () => device.show && navigator.wakeLock?.request("screen").catch(() => {});
 
@@ -64,18 +67,20 @@ function takeCode() {
 
 document.documentElement.lang = language;
 document.title = t("scanner.title");
-document.body.append(main);
+document.body.replaceChildren(main);
 show(() => h("h1", {}, t("scanner.title")));
 
-const installing = navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }) ?? Promise.reject();
-installing.catch(() => {
-  storage.lacksPage = isSecureContext && !navigator.serviceWorker?.controller;
+install();
+addEventListener("updated", install);
+navigator.serviceWorker?.ready.then(() => {
+  storage.hasPage = true;
   announce();
 });
 addEventListener("replaced", () => showObstacle(t("scanner.replaced"), t("scanner.resume"), () => location.reload()));
-for (const type of ["click", "keydown"]) addEventListener(type, enableSound);
+for (const type of ["click", "touchend", "keydown"]) addEventListener(type, enableSound);
 
 await Promise.all([loadDevice(), loadList(), loadJournal()]);
+link.isOnline = navigator.onLine && !waiting().length;
 addEventListener("hashchange", () => (storage.isClosed ? location.reload() : enter(takeCode())));
 addEventListener("online", sync);
 addEventListener("offline", () => {

@@ -27,8 +27,8 @@ export const passage = ({ exit, gate, at_ms }) => t(exit ? "scanner.left" : "sca
 const ticketLine = (id) => [listedName(id), describe(id, "", (offlineBundle() && byNumber(id)?.place) ?? "")].filter(Boolean).join(" · ");
 
 function connection() {
-  if (offlineBundle()) return link.isOnline ? t("scanner.online") : t("scanner.offline", { time: clock(list.completeMs) });
-  if (!link.isOnline) return t("scanner.connecting");
+  if (!link.isOnline) return offlineBundle() ? t("scanner.offline", { time: clock(list.completeMs) }) : t("scanner.connecting");
+  if (offlineBundle()) return t(storage.hasPage && !storage.hasFailed ? "scanner.online" : "scanner.online.unsaved");
   return list.bundle ? t("scanner.downloading", { percent: Math.min(99, Math.floor((100 * orders.length) / (list.bundle.orders + 1))) }) : t("scanner.online.only");
 }
 
@@ -42,7 +42,7 @@ function warnings() {
     doors.length && !device.isExit && !doors.some((door) => isAtDoor(gate, door)) && t("scanner.gate.closed", { doors: doors.join(", ") }),
     !isSecureContext && t("scanner.https"),
     storage.hasFailed && t("scanner.storage"),
-    storage.lacksPage && t("scanner.uncached"),
+    offlineBundle() && !storage.hasPage && t("scanner.uncached"),
     untilMs - now() < WARN_BEFORE_END_MS && t("scanner.ending", { time: clock(untilMs) }),
   ].filter(Boolean);
 }

@@ -118,8 +118,10 @@ export function scanner(onChange, signal) {
 
   /** A QR code may hold any text, so it is never taken for a number or a name. @param {string} text */
   async function onCode(text) {
-    // The pairing code is often still in view.
-    if (text.includes("/gate#pair=")) return;
+    // The phone's own pairing code is often still in view, and so is the ticket whose holder is being identified.
+    const [, pairing] = text.split("/gate#pair=");
+    if (pairing) return pairing === device.code ? undefined : verdict.say("unknown", t("scanner.unknown"), t("scanner.pair.again"));
+    if (!identify.hidden && (claimedId(text) ?? text) === (claimedId(identified.text) ?? identified.text)) return;
     if (!field.value) matches.find("");
     await inTurn(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
   }

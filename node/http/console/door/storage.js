@@ -5,8 +5,8 @@ const NAME = `onsale ${location.pathname}`;
 
 export const storage = {
   hasFailed: false,
-  /** The browser has refused the service worker, so the page cannot be reloaded offline. */
-  lacksPage: false,
+  /** The service worker is installed, so the page can be reloaded offline. */
+  hasPage: false,
   /** This tab has ended its work, because of a wipe or because another tab has taken over. */
   isClosed: false,
 };

@@ -109,8 +109,8 @@ async function contact() {
   dispatchEvent(new Event("updated"));
   announce();
   if (link.report && Date.now() < link.reportDueMs) return;
-  const report = await call(gatePath("", eventId));
-  if (eventId === device.show?.event_id) Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
+  const report = await call(gatePath("", eventId)).catch(() => link.report);
+  if (report && eventId === device.show?.event_id) Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
 }
 
 let timer = 0;
