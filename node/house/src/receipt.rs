@@ -6,6 +6,7 @@ use domain::after_sale::{Creditor, InvoiceItem, InvoiceLine};
 use domain::ids::{OrderId, SeatRef};
 use domain::price::List;
 use domain::rejection::Rejection;
+use domain::till::{Method, Purpose, TillEntry};
 use domain::vault::Reading;
 use domain::{Sale, TicketNumber};
 use onsale_admin::Admin;
@@ -80,6 +81,15 @@ struct ReceiptPayment {
     amount: i64,
     /// The cash that the buyer handed over, or 0 if the clerk did not enter it.
     tendered: i64,
+    /// Whether it is the value of the old tickets in an exchange for another date, which never left the till.
+    is_credit: bool,
+}
+
+pub(crate) fn is_credit(entry: &TillEntry) -> bool {
+    matches!(
+        (entry.purpose, entry.tender.method),
+        (Purpose::Exchange, Method::Other)
+    )
 }
 
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderReceipt> {
@@ -128,6 +138,7 @@ impl OrderReceipt {
             method: entry.tender.method.into(),
             amount: entry.amount,
             tendered: entry.tender.tendered,
+            is_credit: is_credit(entry),
         });
         Some(OrderReceipt {
             number,

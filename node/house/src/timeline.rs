@@ -8,6 +8,7 @@ use domain::audit_log::AuditLog;
 use domain::command::CommandKind;
 use domain::ids::OrderId;
 use domain::rejection::Rejection;
+use domain::till::Purpose;
 use domain::{Sale, TicketNumber};
 use onsale_admin::{Admin, apart};
 use onsale_api::operation::Answer;
@@ -21,6 +22,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tickets::TicketId;
 
+use crate::receipt::is_credit;
 use crate::till::{PaymentMethod, clerk_name};
 
 /// The most outbox entries whose messages are looked up, while the sale waits.
@@ -45,7 +47,7 @@ struct Step {
     by: String,
     /// The number of the ticket concerned, such as 1042-3.
     ticket: String,
-    /// The gate of a scan, or the topic of a message.
+    /// The gate of a scan, the topic of a message, `void` for a voided sale, or `credit` for an exchange's credit.
     detail: String,
     /// A payment at the counter, in minor units. Negative if it was paid out.
     amount: i64,
@@ -171,10 +173,14 @@ fn own_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<
     let mut steps = vec![at_counter(sale.order(order)?.placed_at_ms, origin)];
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
         let case = sale.case(order)?;
+        let is_void = sale
+            .till_entries(order)
+            .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
         let new_seats = case.exchanges.iter().find(|(at, _)| *at == index);
         let new_date = case.rebooked.iter().find(|it| it.reversal == Some(index));
         steps.push(Step {
             reversal: Some(index),
+            detail: String::from(if is_void { "void" } else { "" }),
             exchange: (new_seats.map(|(_, new)| RelatedOrder::new(event_id, *new)))
                 .or(new_date.map(|it| RelatedOrder::new(it.event.0, it.order))),
             ..at_counter(reversal.at_ms, Kind::Reversal)
@@ -183,6 +189,7 @@ fn own_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<
     let payments = sale.till_entries(order).filter(|entry| entry.amount != 0);
     steps.extend(payments.map(|entry| Step {
         amount: entry.amount,
+        detail: String::from(if is_credit(entry) { "credit" } else { "" }),
         method: Some(entry.tender.method.into()),
         ..at_counter(entry.at_ms, Kind::Payment)
     }));

@@ -58,8 +58,8 @@ export function receiptSlip({ event, zone }, receipt) {
   const taxLines = taxes.map(({ tax_ppm, net, tax }) =>
     line(t(receipt.lines_include_tax ? "receipt.tax.included" : "receipt.tax", { rate: rate(tax_ppm), net: amount(net) }), amount(tax)));
   const total = line(t("total"), amount(receipt.total), "sum");
-  const payments = receipt.payments.map(({ at, method, amount: paid, tendered }) => [
-    line(t(paid > 0 ? "receipt.paid" : "receipt.paid_back", { method: word("till.method", method) }), amount(paid)),
+  const payments = receipt.payments.map(({ at, method, amount: paid, tendered, is_credit }) => [
+    line(t(is_credit ? "receipt.credit" : paid > 0 ? "receipt.paid" : "receipt.paid_back", { method: word("till.method", method) }), amount(paid)),
     at !== receipt.placed_at && h("small", {}, time(at, zone)),
     paid > 0 && tendered >= paid && [line(t("receipt.tendered"), amount(tendered)), line(t("receipt.change"), amount(tendered - paid))],
   ]);

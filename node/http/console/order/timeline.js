@@ -1,6 +1,7 @@
 // An order's timeline: who did what, and which messages went out.
 
 import { get } from "../api.js";
+import { problemBox } from "../ask.js";
 import { badge, panel } from "../components.js";
 import { h, link, refill } from "../dom.js";
 import { reasonButton } from "../refund.js";
@@ -18,8 +19,9 @@ function describe(view, step, seller) {
     link(t(kind === "reversal" ? "timeline.new_order" : "timeline.old_order"), `#/events/${exchange.event_id}/orders/${exchange.order_id}`));
   const reversal = step.reversal != null && order.reversals?.[step.reversal];
   if (reversal) {
+    const title = step.detail === "void" ? t("timeline.voided") : word("reversal", reversal.reason);
     return [reasonButton(view, Number(step.reversal)),
-      h("b", {}, exchange ? t("timeline.exchanged") : word("reversal", reversal.reason), reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`),
+      h("b", {}, exchange ? t("timeline.exchanged") : title, reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`),
       reversal.places.map((place) => h("p", {}, seatName(place))), reversal.note && h("p", {}, t("order.reason.given", { note: reversal.note })), related];
   }
   if (message) {
@@ -29,6 +31,7 @@ function describe(view, step, seller) {
       message.cause && (message.channel !== "webhook" || page.may("events:manage")) && h("p", { lang: "en" }, message.cause)];
   }
   if (step.method) {
+    if (step.detail === "credit") return `${t("receipt.credit")} · ${money(Math.abs(step.amount), tariff)}`;
     return t(step.amount > 0 ? "timeline.taken" : "timeline.paid_out", { amount: money(Math.abs(step.amount), tariff), method: word("till.method", step.method) });
   }
   if (kind === "sold" || kind === "imported") return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
@@ -52,6 +55,6 @@ export async function timeline(view, seller) {
     const next = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     setTimeout(() => signal.aborted || load(next).catch(() => loadLater(next)), pauseMs);
   }
-  await load(500);
-  return panel({ title: t("timeline.title"), icon: "clock" }, list);
+  const problem = await load(500).then(() => null, (error) => problemBox(error, view.page.reload));
+  return panel({ title: t("timeline.title"), icon: "clock" }, problem ?? list);
 }

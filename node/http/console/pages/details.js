@@ -149,6 +149,7 @@ async function fateCard(page) {
     send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
   const remove = () => ask(t("fate.delete"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))], (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
   return panel({ title: t("details.manage"), icon: "calendar" }, fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
+    fate === "postponed" && h("p", {}, t("fate.postponed")),
     bar(may("events:manage") && button([icon("copy"), t("copy")], () => copy(page)),
       may("events:manage") && fate !== "cancelled" && event.test_mode && action([icon("flask"), t("testMode.leave")], () => leaveTestMode(page)),
       may("events:manage") && fate !== "cancelled" && event.orders > 0 && button([icon("clock"), t("fate.postpone")], postpone),
