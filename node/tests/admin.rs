@@ -14,6 +14,7 @@ mod check_in;
 mod checklist;
 mod controls;
 mod counter;
+mod counter_refunds;
 mod forms;
 mod halls;
 mod hop;

@@ -104,6 +104,10 @@ pub enum Origin {
         order: OrderId,
         place: u16,
     },
+    /// The reason that staff gave for a refund or an exchange.
+    Note {
+        order: OrderId,
+    },
     /// A visitor of the waiting room, who is waitlisted if too few tickets were left at the time.
     Visitor {
         number: u32,
@@ -142,7 +146,8 @@ stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
 stored!(Kept: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
-    5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party });
+    5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party },
+    20 Note { order });
 stored!(Reading: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
@@ -150,6 +155,7 @@ impl Origin {
         match self {
             Origin::Order { .. }
             | Origin::Recipient { .. }
+            | Origin::Note { .. }
             | Origin::Checkout { place: None, .. } => Purpose::Contact,
             Origin::Ticket { .. } | Origin::Checkout { .. } | Origin::Entrant { .. } => {
                 Purpose::Admission

@@ -74,6 +74,7 @@ impl Outline {
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
             && !sale.has_debts()
+            && sale.desk().rebookings.is_empty()
             && sale.check_no_import().is_ok()
             && !sale.vault().has_checkouts()
             && !(sale.has_payments_due() || sale.has_errands() || sale.has_seasons_due())

@@ -364,6 +364,7 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::contacts())
                     .chain(services::imports())
                     .chain(services::waiting())
+                    .chain(services::counter_refunds())
                     .chain(services::attendance())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales()),

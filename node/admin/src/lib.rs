@@ -48,6 +48,7 @@ mod promo_codes;
 mod reads;
 mod real_names;
 mod reapply;
+mod rebooking;
 mod refusals;
 mod rehearsal;
 mod reinstate;

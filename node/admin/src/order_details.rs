@@ -25,6 +25,8 @@ pub struct WholeOrder {
     pub contact: Option<Arc<Envelope>>,
     pub priced: Option<Priced>,
     pub tickets: Vec<WholeTicket>,
+    /// The note of each reversal.
+    pub(crate) notes: Vec<Option<Arc<Envelope>>>,
     is_disputed: bool,
     /// The sums that its provider still has to refund, and has refunded.
     refunds: (i64, i64),
@@ -77,6 +79,11 @@ impl WholeOrder {
             contact: sale.contact(id).cloned(),
             priced: sale.price_of_order(id),
             tickets: tickets.collect(),
+            notes: sale
+                .reversals(id)
+                .iter()
+                .map(|it| sale.vault().envelope(it.note).cloned())
+                .collect(),
             is_disputed: sale.is_disputed(id),
             refunds: (payment.refund_due, payment.refunded),
             refund_owed: sale.debt(Creditor::Buyer { order: id }),
@@ -95,18 +102,19 @@ impl WholeOrder {
     }
 
     /// Lists what left the order, with the notes that only staff may read.
-    pub(crate) fn reversals(&self, map: &SeatMap) -> Value {
+    pub(crate) fn reversals(&self, map: &SeatMap, sight: &Decryptor) -> Result<Value, Rejection> {
         let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
-        let rows = reversals.map(|reversal| {
+        let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
+            let note = sight.open(note.as_ref())?.note;
             let seats = reversal.seats.iter();
             let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
-            json!({
+            Ok::<_, Rejection>(json!({
                 "at": timestamp::show(reversal.at_ms as i64),
                 "reason": reason_name(reversal.reason),
-                "note": reversal.note,
+                "note": note,
                 "places": places.collect::<Value>(),
                 "amount": reversal.amount(),
-            })
+            }))
         });
         rows.collect()
     }

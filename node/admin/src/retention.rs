@@ -1,6 +1,7 @@
 //! Has the sales that this node leads erase personal data whose retention has ended, or whose order was never paid.
 //!
-//! It is no duty of the sale's actor, because only the cluster map knows when every event starts.
+//! It is no duty of the sale's actor, because only the cluster map knows when every event starts. The same round finishes
+//! exchanges between events that a failure has interrupted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +27,12 @@ impl Admin {
             for sale in self.parts.place.sales.all() {
                 let event_id = sale.id().0;
                 let leads = self.parts.cluster.ready() && self.leading_replica(event_id).is_ok();
+                if leads
+                    && let Err(Refusal::Problem(problem)) = self.resume_rebookings(event_id).await
+                {
+                    let why = problem.detail;
+                    tracing::warn!(target: LOG_TARGET, event_id, why, "cannot finish interrupted exchanges yet");
+                }
                 if leads && let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
                     let why = problem.detail;
                     tracing::warn!(

@@ -84,10 +84,7 @@ impl Admin {
     }
 
     /// Adds the names of the seats to what was done.
-    pub(crate) async fn with_places(
-        &self,
-        Carried { applied, seats }: Carried,
-    ) -> responses::Applied {
+    pub async fn with_places(&self, Carried { applied, seats }: Carried) -> responses::Applied {
         let sale = SaleId(applied.event_id);
         responses::Applied {
             places: first(self.places(sale, seats.as_slice()).await),

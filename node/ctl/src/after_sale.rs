@@ -74,7 +74,7 @@ pub enum Returns {
         /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
         #[arg(long, value_delimiter = ',')]
         places: Vec<u16>,
-        /// Reason for the refund, which is logged.
+        /// Reason for the refund, which is stored encrypted with the order.
         #[arg(long)]
         reason: String,
     },
@@ -86,7 +86,7 @@ pub enum Returns {
         order: String,
         /// Amount to refund, such as 12.50.
         amount: String,
-        /// Reason for the refund, which is logged.
+        /// Reason for the refund, which is stored encrypted with the order.
         #[arg(long)]
         reason: String,
     },
@@ -99,7 +99,7 @@ pub enum Returns {
         /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
         #[arg(long, value_delimiter = ',')]
         places: Vec<u16>,
-        /// Reason for the cancellation, which is logged.
+        /// Reason for the cancellation, which is stored encrypted with the order.
         #[arg(long)]
         reason: String,
     },

@@ -400,7 +400,7 @@ impl Entry {
     /// Returns the order for which it was given, and the ticket's place there counted from 1.
     pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
         match self.kept.origin {
-            Origin::Order { order } => (Some(order), None),
+            Origin::Order { order } | Origin::Note { order } => (Some(order), None),
             Origin::Checkout { order, place, .. } => {
                 (Some(order), place.map(|at| u32::from(at) + 1))
             }

@@ -1,25 +1,79 @@
-// The reason for a refund, which is stored as a note on it.
+// The order page's buttons that take tickets or money back: void, refund, exchange and goodwill.
 
-import { get, send } from "./api.js";
-import { input } from "./dom.js";
-import { t } from "./text.js";
+import { send } from "./api.js";
+import { action, ask, notify, submit } from "./ask.js";
+import { iconButton, segmented } from "./components.js";
+import { button, fill, h, input, quiet } from "./dom.js";
+import { Settlement, reasonField, ticketChoice } from "./refund/parts.js";
+import { money, plainAmount, seatName, t } from "./text.js";
+import { line, typeName } from "./tickets.js";
+import { minorUnits } from "./till/amount.js";
 
-export const reasonField = (value = "", required = true) => input(t("order.reason"), "reason", { required, value, maxlength: 200 }, t("order.reason.hint"));
-
-/**
- * Stores the reason for an order's latest refund, and returns whether that worked. It never fails, because an error in the
- * form would invite a second refund.
- * @param {string} path The order's path. @param {string} note
- */
-export async function saveReason(path, note) {
-  try {
-    /** @type {Api["Case"]} */
-    const { reversals } = await get(path);
-    // A note that is already there belongs to a colleague's later refund.
-    if (reversals?.at(-1)?.note) return false;
-    if (reversals?.length) await send("PUT", `${path}/reversals/${reversals.length - 1}/note`, { note });
-    return true;
-  } catch {
-    return false;
-  }
+/** @param {OrderView} view @param {Api["Applied"]} applied @param {string} [notice] */
+function done({ page }, { warnings }, notice) {
+  notify(warnings?.length ? t("order.reason.lost") : notice ?? t("done"));
+  page.reload();
 }
+
+/** @param {OrderView} view */
+async function voidSale(view) {
+  const { path, order, tariff } = view;
+  const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
+  await settlement.quote(t("refund.void"), { terms: "void" });
+  const seats = h("div", { class: "inset" }, order.tickets.map((ticket) => line(seatName(ticket.place), typeName(tariff, ticket.ticket_type))));
+  ask(t("refund.void"), [quiet(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
+    async ({ reason }, key) => done(view, await settlement.send(reason, key), settlement.instruction), settlement.confirm);
+}
+
+/** @param {OrderView} view */
+async function refundTickets(view) {
+  const { page, path } = view;
+  const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
+  const [choice, reason, hint] = [ticketChoice(view, update), reasonField("", false), quiet()];
+  const ways = segmented(t("refund.terms"), "terms", ["policy", "full", "none"].map((name) => [name, t(`refund.terms.${name}`)]), "policy");
+  ways.addEventListener("change", update);
+
+  /** @returns {Promise<void>} */
+  async function update() {
+    const [terms, places] = [ways.querySelector(":checked")?.getAttribute("value"), choice.places()];
+    reason.querySelector("input")?.toggleAttribute("required", terms !== "policy");
+    fill(hint, t(`refund.terms.${terms}.hint`));
+    if (!places.length) settlement.clear(t("refund.title"), quiet(t("refund.select")));
+    else if (terms === "none") settlement.offer(t("refund.cancel", { count: places.length }), `${path}/void`, { places });
+    else await settlement.quote(t("refund.confirm", { count: places.length }), { terms, places });
+  }
+
+  await update();
+  ask(t("refund.title"), [choice.element, page.may("money:refund") && ways, hint, settlement.element, reason],
+    async (given, key) => done(view, await settlement.send(given.reason, key), settlement.instruction), settlement.confirm);
+}
+
+/** @param {OrderView} view */
+function goodwill(view) {
+  const hint = t("order.goodwill.hint", { amount: money(view.order.refundable, view.tariff) });
+  ask(t("order.goodwill"), [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField()], async (given, key) => {
+    const minor = minorUnits(given.amount, view.tariff.decimals);
+    // The server says what is wrong with any other text.
+    const amount = Number.isNaN(minor) ? given.amount : plainAmount(minor, view.tariff);
+    done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: given.reason }, key));
+  }, submit(t("money.refund"), "danger"));
+}
+
+/** @param {OrderView} view */
+export async function refundButtons(view) {
+  const { page, path, order } = view;
+  const mayChange = page.may("counter:sell") && order.tickets.length > 0;
+  const isVoidable = mayChange && await send("POST", `${path}/counter-refund/quote`, { terms: "void" }).then(() => true, () => false);
+  return [
+    isVoidable && action(t("refund.void"), () => voidSale(view)),
+    mayChange && action(t("refund.title"), () => refundTickets(view)),
+    mayChange && action(t("exchange.open"), async () => (await import("./refund/exchange.js")).exchange(view)),
+    page.may("money:refund") && order.refundable > 0 && button(t("order.goodwill"), () => goodwill(view)),
+  ].filter(Boolean);
+}
+
+/** Edits the reason for one of the order's `reversals`. @param {OrderView} view @param {number} index */
+export const reasonButton = (view, index) =>
+  view.page.may("money:refund") && iconButton("edit", t("order.reason.edit"), () =>
+    ask(t("order.reason.edit"), reasonField(view.order.reversals?.[index]?.note, false),
+      async ({ reason }, key) => done(view, await send("PUT", `${view.path}/reversals/${index}/note`, { note: reason }, key)), submit(t("save"))));

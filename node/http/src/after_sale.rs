@@ -10,6 +10,7 @@ use onsale_api::requests::{
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_house::refund_notes;
 
 use crate::call::Call;
 use crate::policy::needs;
@@ -129,17 +130,37 @@ async fn quote_take_back(call: Call) -> Response {
 }
 
 async fn take_back(call: Call) -> Response {
+    cancel_tickets(call, "ticket refund requested", |order, places| {
+        Service::TakeBack { order, places }
+    })
+    .await
+}
+
+async fn void(call: Call) -> Response {
+    cancel_tickets(
+        call,
+        "cancellation without refund requested",
+        |order, places| Service::VoidTickets { order, places },
+    )
+    .await
+}
+
+/// The reason stays out of the operator log, which no erasure reaches.
+async fn cancel_tickets(
+    call: Call,
+    logged: &'static str,
+    service: fn(OrderId, Vec<u16>) -> Service,
+) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
     let (order, TakeBack { places, reason }) = (order(&call)?, call.json()?);
     requests::text("reason", &reason, true)?;
+    let service = service(order, requests::places("places", &places)?);
     let (operator, path) = (call.operator()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "ticket refund requested");
-    serve(
-        &call,
-        Service::TakeBack {
-            order,
-            places: requests::places("places", &places)?,
-        },
-    )
+    tracing::info!(target: OPERATORS, operator, path, ?places, "{logged}");
+    call.answer(move |admin| async move {
+        let refund = admin.serve(event_id, key, service);
+        refund_notes::explained(&admin, (event_id, order), key, &reason, refund).await
+    })
     .await
 }
 
@@ -149,29 +170,22 @@ async fn goodwill(call: Call) -> Response {
     requests::text("reason", &reason, true)?;
     requests::text("amount", &amount, true)?;
     let (operator, path) = (call.operator()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, amount, reason, "goodwill refund requested");
-    call.answer(
-        move |admin| async move { admin.refund_goodwill(event_id, key, order, &amount).await },
-    )
+    tracing::info!(target: OPERATORS, operator, path, amount, "goodwill refund requested");
+    call.answer(move |admin| async move {
+        let refund = admin.refund_goodwill(event_id, key, order, &amount);
+        refund_notes::explained(&admin, (event_id, order), key, &reason, refund).await
+    })
     .await
 }
 
-async fn void(call: Call) -> Response {
-    let (order, TakeBack { places, reason }) = (order(&call)?, call.json()?);
-    requests::text("reason", &reason, true)?;
-    let void = Service::VoidTickets {
-        order,
-        places: requests::places("places", &places)?,
-    };
-    let (operator, path) = (call.operator()?.key_id, call.request.path());
-    tracing::info!(target: OPERATORS, operator, path, ?places, reason, "cancellation without refund requested");
-    serve(&call, void).await
-}
-
 async fn note_reversal(call: Call) -> Response {
+    let (event_id, key) = (call.number("event_id")?, call.key);
     let (order, index, Note { note }) = (order(&call)?, call.number("index")?, call.json()?);
     requests::text("note", &note, false)?;
-    serve(&call, Service::NoteReversal { order, index, note }).await
+    call.answer(move |admin| async move {
+        refund_notes::edit(&admin, event_id, key, (order, index), &note).await
+    })
+    .await
 }
 
 async fn receipt(call: Call) -> Response {

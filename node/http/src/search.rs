@@ -30,7 +30,8 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Finds a hold by ID in any event.");
     rows.post("/v1/events/{event_id}/orders/{order_id}/cancel", needs(ManageOrders), cancel)
         .answers::<Applied>()
-        .says("Cancels an order on behalf of the partner that sold it.");
+        .says("Cancels an order on behalf of the partner that sold it. A sale at the counter is \
+             voided within 30 minutes, regardless of the event policy.");
     rows.post("/v1/events/{event_id}/holds/{hold_id}/release", needs(ManageOrders), release)
         .answers::<Applied>()
         .says("Releases a hold on behalf of the partner that placed it.");
@@ -69,8 +70,9 @@ pub async fn hold(call: Call) -> Response {
 
 pub async fn cancel(call: Call) -> Response {
     let order = OrderId(requests::id("order_id", call.text("order_id"))?);
+    let by = call.operator()?;
     decided(call, move |admin, event_id, key| async move {
-        admin.cancel_order(event_id, key, order).await
+        onsale_house::refunds::cancel(&admin, &by, event_id, key, order).await
     })
     .await
 }

@@ -3,6 +3,7 @@
 mod baskets;
 mod contacts;
 mod counter;
+mod counter_refunds;
 mod delivery;
 mod entry;
 mod exchanges;

@@ -126,10 +126,7 @@ fn order_lists_each_refund_with_its_seat_and_note() {
             .status
     };
     assert_eq!(put("Too early"), 404);
-    counter.post(
-        "ORDER/refund",
-        json!({ "places": [2], "reason": "log only" }),
-    );
+    counter.post("ORDER/refund", json!({ "places": [2], "reason": "ill" }));
     assert_eq!(put(&"错".repeat(201)), 400);
     for note in ["错".repeat(200), String::new()] {
         assert_eq!(put(&note), 200);

@@ -70,8 +70,9 @@ test("a ticket's refund names its seat, and the order keeps its date and reason"
   const [page, id] = [await tab(t), await rig.node.theatre("Carmen")];
   await go(page, `#/events/${id}/orders/${(await rig.node.sell(id, 3, { name: "Ada Example" })).order_id}`);
   const seat = await page.locator(".ticket .place").nth(1).innerText();
-  await press(page.locator(".ticket").nth(1), "Refund");
-  await page.getByRole("dialog", { name: "Refund ticket" }).getByText(seat).waitFor();
+  await press(page, "Refund tickets");
+  await page.getByRole("dialog").getByLabel("All tickets").uncheck();
+  await page.getByRole("dialog").getByLabel(`${seat} Adult`).check();
   await page.getByLabel("Reason").fill("Blocked <view>");
   await inspect(page, "refund-ticket");
   await press(page, /Refund 1 ticket/);

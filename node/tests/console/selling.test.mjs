@@ -57,15 +57,13 @@ test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
   await page.getByText("Zoë <b>Müller</b>").waitFor();
   await keyboard.press("Enter");
   await page.locator(".card-head", { hasText: "Order 1" }).getByText("Paid").waitFor();
-  await tabTo(/^Refund order$/);
+  await tabTo(/^Refund tickets$/);
   await keyboard.press("Enter");
-  await page.getByRole("button", { name: "Refund 1 ticket, €78.00" }).waitFor();
+  await page.getByRole("button", { name: "Refund 1 ticket · €78.00" }).waitFor();
   await picture(page, "refund");
+  await tabTo(/^Reason/);
   await keyboard.type("ill\n");
-  await page.getByText("€78.00 still to be paid back").waitFor();
-  await press(page, "Mark as paid");
-  await press(page.getByRole("dialog"), "Mark as paid");
-  await page.getByText("€78.00 refunded").waitFor();
+  await page.getByText("Pay €78.00 back to the buyer (Cash).").waitFor();
   assert.equal((await summary(id)).seats.sold, 0);
 });
 

@@ -5,6 +5,7 @@ use crate::ids::OrderId;
 use crate::ledger::{Account, Posted};
 use crate::outcome::SeatRun;
 use crate::price::sum;
+use crate::till::TillEntry;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Case {
@@ -39,6 +40,10 @@ pub struct Case {
     pub email_changes: u32,
     /// The shares of an imported order, which are in another system's ledger. An exchange inherits it, without shares.
     pub imported: Option<Box<Posted>>,
+    /// The payments at a counter, oldest first.
+    pub till: Vec<TillEntry>,
+    /// The exchanges for tickets of other events.
+    pub rebooked: Vec<super::Rebooked>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,7 +90,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage invoices exchanges email_changes imported);
+    added 1: money lineage invoices exchanges email_changes imported till rebooked);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

@@ -67,8 +67,8 @@ pub struct Reversal {
     pub resale_profit: Option<i64>,
     /// The section and the seat of each ticket.
     pub seats: Vec<(u16, u32)>,
-    /// The explanation that staff gave.
-    pub note: String,
+    /// The number of the envelope with the explanation that staff gave.
+    pub note: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

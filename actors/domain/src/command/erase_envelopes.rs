@@ -12,6 +12,7 @@ impl Sale {
 
         self.changing = true;
         self.withdraw_entrants(numbers);
+        self.erase_reversal_notes(numbers);
         let erased = self.vault.erase(numbers);
         let ledger = self.vault.header_mut();
         ledger.erased = ledger.erased.saturating_add(erased);

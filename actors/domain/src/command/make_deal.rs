@@ -5,6 +5,7 @@
 //! always happen in one command, so nobody is ever without a seat or has both.
 
 mod check;
+mod counter;
 mod exchange;
 mod inherit;
 mod quote;

@@ -103,6 +103,8 @@ pub enum Service {
         payment: PaymentReference,
         contact: Option<Arc<Envelope>>,
         tender: crate::till::Tender,
+        /// The key of a voucher, and the most that may be left to pay.
+        voucher: Option<(u128, i64)>,
     },
     ReportLease {
         order: OrderId,
@@ -246,8 +248,17 @@ pub enum Service {
     NoteReversal {
         order: OrderId,
         /// An index into `Sale::reversals`.
-        index: u32,
-        note: String,
+        index: Option<u32>,
+        note: Option<Arc<Envelope>>,
+    },
+    RefundAtCounter {
+        ask: Box<super::CounterRefund>,
+    },
+    ExchangeAtCounter {
+        ask: Box<super::CounterExchange>,
+    },
+    Rebook {
+        step: Box<super::RebookStep>,
     },
     SettleDebts {
         debts: Vec<(Creditor, i64)>,
@@ -381,7 +392,7 @@ services! {
     106 NoteDispute { order first status },
     107 LeaveTestMode { secret },
     108 ReserveHold { hold until_ms contact },
-    109 SellAtCounter { hold order payment contact tender },
+    109 SellAtCounter { hold order payment contact tender voucher },
     110 AddCodes { target codes },
     111 RemoveCodes { target keys },
     112 SetRoomOptions { high_demand message alias_secret },
@@ -400,6 +411,9 @@ services! {
     145 PayOut { order amount tender },
     150 UndoScan { ticket scan },
     151 CheckOut { tickets },
+    160 RefundAtCounter { ask },
+    161 ExchangeAtCounter { ask },
+    162 Rebook { step },
 }
 
 impl Service {

@@ -13,7 +13,11 @@ impl Sale {
     }
 
     /// A refund during a dispute might never be paid. Staff can void the tickets instead.
-    fn check_staff_refund(&self, order: OrderId, places: &[u16]) -> Result<Leaving, Rejection> {
+    pub(super) fn check_staff_refund(
+        &self,
+        order: OrderId,
+        places: &[u16],
+    ) -> Result<Leaving, Rejection> {
         let leaving = self.check_take_back(order, places)?;
         if self.level >= 3 && self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);

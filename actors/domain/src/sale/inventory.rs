@@ -116,7 +116,7 @@ impl Sale {
     }
 
     /// Returns the places of `all` that `some` has too, and the others, each in their sequence.
-    fn divide(&self, all: &SeatRuns, some: &SeatRuns) -> (Vec<SeatRef>, Vec<SeatRef>) {
+    pub(crate) fn divide(&self, all: &SeatRuns, some: &SeatRuns) -> (Vec<SeatRef>, Vec<SeatRef>) {
         let mut left: BTreeMap<SeatRef, u32> = BTreeMap::new();
         for place in self.places_of(some) {
             let count = left.entry(place).or_default();

@@ -55,7 +55,11 @@ impl Sale {
         let is_exchange = case
             .exchanges
             .last()
-            .is_some_and(|(at, _)| *at as usize >= index);
+            .is_some_and(|(at, _)| *at as usize >= index)
+            || case
+                .rebooked
+                .iter()
+                .any(|it| it.reversal == Some(index as u32));
         let group = case.gathering.as_ref().map(|gathering| gathering.stage);
         Some(match last.reason {
             _ if is_exchange => OrderEnding::Exchanged,

@@ -1,5 +1,6 @@
 //! The one way by which tickets leave an order, whether they are returned, exchanged, resold or taken back.
 
+mod counter;
 mod occupied;
 mod overview;
 mod premium;
@@ -8,6 +9,7 @@ mod reversal;
 mod terms;
 mod unrecorded;
 
+pub use counter::CounterQuote;
 pub use overview::{BuyerTerms, DatedTier, TicketTerms};
 
 use std::collections::BTreeMap;
@@ -52,6 +54,8 @@ pub(crate) struct Leaving {
     pub(crate) of_kept: i64,
     pub(super) related_refund: i64,
     pub(crate) reason: ReversalReason,
+    /// A manager has waived the terms of the exchange.
+    pub(crate) is_overridden: bool,
 }
 
 /// The way in which the tickets that stay are priced.
@@ -172,6 +176,7 @@ impl Sale {
             of_kept: 0,
             related_refund: 0,
             reason: ReversalReason::Imposed,
+            is_overridden: false,
         })
     }
 

@@ -143,7 +143,7 @@ pub(super) fn refunds() -> [Service; 4] {
     [
         Service::RefundAmount { order, amount: 1 },
         Service::VoidTickets { order, places: vec![2] },
-        Service::NoteReversal { order, index: 1, note: "a".into() },
+        Service::NoteReversal { order, index: Some(1), note: None },
         Service::SettleDebts { debts: vec![(Creditor::Buyer { order }, 3), (Creditor::Voucher { key: 5 }, 6)] },
     ]
 }
@@ -185,7 +185,7 @@ pub(super) fn counter_sales() -> [Service; 3] {
     [
         Service::HoldAtCounter { hold, cart: Box::new(CounterCart { lines, seats, takes_house_seats: true, ..Default::default() }) },
         Service::ReserveHold { hold, until_ms: 1 << 47, contact },
-        Service::SellAtCounter { hold, order: OrderId(52), payment: Default::default(), contact: None, tender: Default::default() },
+        Service::SellAtCounter { hold, order: OrderId(52), payment: Default::default(), contact: None, tender: Default::default(), voucher: None },
     ]
 }
 
@@ -218,5 +218,21 @@ pub(super) fn attendance() -> [Service; 2] {
         Service::CheckOut {
             tickets: vec![ticket],
         },
+    ]
+}
+
+#[rustfmt::skip] // A table.
+pub(super) fn counter_refunds() -> [Service; 3] {
+    use domain::command::{CounterExchange, CounterRefund, RebookStep, RefundTerms};
+    let order = OrderId(31);
+    let refund = CounterRefund { order, places: vec![2], terms: RefundTerms::Policy, difference: Some(3), note: None, tender: Default::default() };
+    let exchange = CounterExchange {
+        order, places: vec![2], new_order: OrderId(61), seats: vec![SeatRun { section: 0, count: 1, first: 4 }], takes_house_seats: true,
+        is_overridden: false, difference: None, payment: PaymentReference::default(), note: None, tender: Default::default(),
+    };
+    [
+        Service::RefundAtCounter { ask: Box::new(refund) },
+        Service::ExchangeAtCounter { ask: Box::new(exchange) },
+        Service::Rebook { step: Box::new(RebookStep::Finish { order, is_agreed: true }) },
     ]
 }

@@ -18,6 +18,8 @@ pub struct Person {
     /// The shop's page that notifications link to.
     pub order_url: String,
     pub vat_number: String,
+    /// The reason that staff gave for a refund. It has an envelope of its own.
+    pub note: String,
 }
 
 const STARS: &str = "***";
@@ -28,7 +30,7 @@ const VAT_BYTES_MAX: usize = 40;
 
 impl Person {
     /// Returns each text with its name, in the sequence in which they are sealed.
-    fn texts(&self) -> [(&'static str, &String); 10] {
+    fn texts(&self) -> [(&'static str, &String); 11] {
         let Person {
             subject,
             name,
@@ -40,6 +42,7 @@ impl Person {
             document,
             order_url,
             vat_number,
+            note,
         } = self;
         [
             ("subject", subject),
@@ -52,6 +55,7 @@ impl Person {
             ("document", document),
             ("order_url", order_url),
             ("vat_number", vat_number),
+            ("note", note),
         ]
     }
 
@@ -127,6 +131,7 @@ impl Person {
             document: mask(&self.document, 0, 0),
             order_url: mask(&self.order_url, 0, 0),
             vat_number: mask(&self.vat_number, 0, 0),
+            note: mask(&self.note, 0, 0),
         }
     }
 
@@ -183,6 +188,7 @@ impl Person {
             document: next()?,
             order_url: next().unwrap_or_default(),
             vat_number: next().unwrap_or_default(),
+            note: next().unwrap_or_default(),
         })
     }
 }

@@ -17,7 +17,7 @@ pub struct TakeBack {
     /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
     #[serde(default)]
     pub places: Vec<u16>,
-    /// The reason, which is written to the operator log.
+    /// The reason, which is stored encrypted as a note on the refund.
     pub reason: String,
 }
 
@@ -26,7 +26,7 @@ pub struct TakeBack {
 pub struct Goodwill {
     /// A decimal amount, such as 12.50.
     pub amount: String,
-    /// The reason for the refund. It is written to the operator log.
+    /// The reason for the refund. It is stored encrypted as a note on it.
     pub reason: String,
 }
 

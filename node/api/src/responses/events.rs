@@ -144,7 +144,7 @@ pub struct Applied {
     /// The names of those seats, limited to the first 100 rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<Place>,
-    /// Likely mistakes in the event's price list and policy, after either was set.
+    /// Likely mistakes in the event's price list and policy, after either was set, or a refund's reason that was not stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -333,7 +333,9 @@ impl Record {
     pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
         let contact = self.case.iter_mut().flat_map(|case| {
             let customers = case.invoices.iter_mut().map(|it| &mut it.customer);
-            customers.chain(&mut case.contact)
+            let reversals = case.money.iter_mut().flat_map(|it| &mut it.reversals);
+            let notes = reversals.filter_map(|it| it.note.as_mut());
+            customers.chain(&mut case.contact).chain(notes)
         });
         contact.chain(
             self.stubs

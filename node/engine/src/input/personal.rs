@@ -79,6 +79,7 @@ impl Violations {
             document: String::new(),
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
+            note: String::new(),
         };
         for (name, fault) in person.faults() {
             self.add(&format!("{field}.{name}"), fault);

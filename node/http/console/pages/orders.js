@@ -4,7 +4,7 @@ import { get, getUnless, send, stepKey, withQuery } from "../api.js";
 import { action, ask, isUnknown, notify, ofRetry, submit } from "../ask.js";
 import { empty } from "../components.js";
 import { bar, card, check, field, fill, h, input, link, quiet, select } from "../dom.js";
-import { reasonField, saveReason } from "../refund.js";
+import { reasonField } from "../refund/parts.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { moment, money, ownZone, t, word } from "../text.js";
 import { filterForm, withDays } from "./catalogue.js";
@@ -41,7 +41,7 @@ async function refundAll({ path, reload }, filter) {
       const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch((error) => {
         if (error.reason !== "ORDER_CANCELLED") throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
       });
-      if (refunded && !await saveReason(paths[done], reason)) hasReasons = false;
+      if (refunded?.warnings?.length) hasReasons = false;
       fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
     }
     notify(t(hasReasons ? "done" : "order.reason.lost"));

@@ -32,13 +32,15 @@ use crate::state::AppState;
 const LOG_TARGET: &str = "onsale::http::recording";
 
 /// Routes other than GET that only look, or whose every change is in a log entry.
-const QUIET: [&str; 16] = [
+const QUIET: [&str; 18] = [
     "/v1/audit/checkpoints",
     "/v1/audit/groups/{group_id}/seals",
     "/v1/events/{event_id}/gate/redeem",
     "/v1/events/{event_id}/gate/scans",
     "/v1/events/{event_id}/gate/search",
     "/v1/events/{event_id}/imports/check",
+    "/v1/events/{event_id}/orders/{order_id}/counter-refund/quote",
+    "/v1/events/{event_id}/orders/{order_id}/exchange/quote",
     "/v1/events/{event_id}/price-proposals",
     "/v1/events/{event_id}/prices/check",
     "/v1/events/{event_id}/prices/explain",

@@ -353,6 +353,7 @@ impl Route {
             (_, "/v1/identity-provider") => {
                 json!({ "name": "Work", "issuer": super::credentials::issuer(), "client_id": "console" })
             }
+            (_, "/counter/voucher") => json!({ "code": "GIFT-2345-6789" }),
             (_, "/counter/holds") => return CART.into(),
             (_, "/holds/{hold_id}/reservation") => crate::admin::counter::reservation(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),

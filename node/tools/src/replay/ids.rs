@@ -34,6 +34,8 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
         | Command::RefundCharge { order, .. } => Some(*order),
         Command::Service(service) => match &**service {
             Service::MakeDeal { ask } => Some(ask.order),
+            Service::RefundAtCounter { ask } => Some(ask.order),
+            Service::ExchangeAtCounter { ask } => Some(ask.new_order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }
             | Service::NoteReversal { order, .. }

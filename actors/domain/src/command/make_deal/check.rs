@@ -1,5 +1,6 @@
 //! Checks a deal, and works out what is left to pay. It changes nothing.
 
+use super::exchange::Exchange;
 use super::paid_by;
 use crate::after_sale::{EventStatus, Lineage};
 use crate::command::service::at_most;
@@ -87,7 +88,13 @@ impl Sale {
                         .iter()
                         .position(|place| *place == ticket.number.place)
                 });
-                return self.check_move(old, seats, owner, at_ms);
+                return self.check_move(
+                    old,
+                    seats,
+                    owner,
+                    (Way::Purchase, &SeatRuns::default()),
+                    at_ms,
+                );
             }
             Deal::Season { parts } => {
                 let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
@@ -140,7 +147,7 @@ impl Sale {
         })
     }
 
-    fn check_given(
+    pub(super) fn check_given(
         &self,
         old: OrderId,
         places: &[u16],
@@ -148,6 +155,12 @@ impl Sale {
         at_ms: u64,
     ) -> Result<Leaving, Rejection> {
         let leaving = self.check_exchange(old, places, partner, at_ms, Rest::Anew)?;
+        self.check_divisible(old)?;
+        Ok(leaving)
+    }
+
+    /// Checks that one more order may come from a purchase.
+    pub(super) fn check_divisible(&self, old: OrderId) -> Result<(), Rejection> {
         self.check_gathered(old)?;
         self.check_relatives(old)?;
         let funds = self.funds(old);
@@ -155,19 +168,21 @@ impl Sale {
         for case in paid_by(&funds).filter_map(|order| self.case(order)) {
             at_most(case.heirs.len(), HEIRS_MAX)?;
         }
-        Ok(leaving)
+        Ok(())
     }
 
     /// The buyer ends with as many tickets as before, so no pass and no limit is asked. The quota is asked for more places.
-    fn check_move(
+    /// The counter uses `Way::Checkout`, and may name house seats.
+    pub(super) fn check_move(
         &self,
         mut old: Leaving,
         seats: &[SeatRun],
         owner: Hold,
+        (way, house_seats): (Way, &SeatRuns),
         at_ms: u64,
     ) -> Result<Agreed, Rejection> {
         let now_ms = at_ms.max(self.now_ms);
-        self.check_on_sale(Way::Purchase, [], now_ms)?;
+        self.check_on_sale(way, [], now_ms)?;
         let owner = Hold {
             buyer: old.order.buyer,
             channel: old.order.channel,
@@ -192,7 +207,13 @@ impl Sale {
         if !self.rules().channels.is_empty() && more > left {
             return Err(Rejection::ChannelQuota { left });
         }
-        let exactly = self.exactly(&self.places_beyond(&places, &instead));
+        let mut needed = self.places_beyond(&places, &instead);
+        if house_seats.seats() > 0 {
+            needed = self
+                .seating
+                .runs_of(self.divide(&needed, house_seats).1.into_iter());
+        }
+        let exactly = self.exactly(&needed);
         self.seating.check_available(&exactly.ask(&owner))?;
         // The first ticket that was named gets the first place that was named.
         let asked = self.heads_as_named(&SeatRuns::from_slice(seats), &places);
@@ -205,10 +226,17 @@ impl Sale {
             at_ms: now_ms,
             ..price
         });
-        self.check_places_at(Way::Purchase, &places, price.as_ref(), now_ms)?;
+        self.check_places_at(way, &places, price.as_ref(), now_ms)?;
+        let free = price
+            .as_ref()
+            .filter(|_| way == Way::Checkout)
+            .and_then(|price| self.complimentary_again(&old, price));
         let price =
             price.map(|price| self.price_named_seats(&old, (&places, price), owner.channel));
-        let exchange = self.price_exchange(old, (&places, price), owner.channel, at_ms)?;
+        let exchange = match free {
+            Some(price) => Exchange::free(old, price),
+            None => self.price_exchange(old, (&places, price), owner.channel, at_ms)?,
+        };
         Ok(self.agree(
             exchange,
             &places,

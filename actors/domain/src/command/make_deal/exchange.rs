@@ -22,6 +22,15 @@ pub(super) struct Exchange {
 }
 
 impl Exchange {
+    pub(super) fn free(old: Leaving, price: Price) -> Exchange {
+        Exchange {
+            old,
+            price: Some(price),
+            payable: 0,
+            goodwill: 0,
+        }
+    }
+
     fn cost(&self) -> i64 {
         self.payable.saturating_sub(self.old.refund())
     }
@@ -113,8 +122,11 @@ impl Sale {
             sections: self.sections_in(places),
         };
         let named = Vec::from_iter(old.tickets.iter().map(|ticket| ticket.number.place));
-        let mut intact =
-            self.check_exchange(old.order.id, &named, old.order.partner, at_ms, Rest::AsItIs)?;
+        let mut intact = if old.is_overridden {
+            self.check_overridden(old.order.id, &named)?
+        } else {
+            self.check_exchange(old.order.id, &named, old.order.partner, at_ms, Rest::AsItIs)?
+        };
         intact.tickets.clone_from(&old.tickets);
         let carried = self.carry_discounts(intact, &given, &own, channel);
         if let Some(known) = self.price_list_of(own.price.version) {
@@ -134,8 +146,13 @@ impl Sale {
                 || carried.cost() <= own.cost()
         };
         let mut best = carried.filter(is_better).unwrap_or(own);
-        if let Some(price) = &best.price {
-            self.limit_to_tiers(&mut best.old, (price, best.payable), at_ms);
+        if let Some(price) = &best.price
+            && let Some(known) = self.price_list_of(price.version)
+        {
+            let fees = price
+                .total
+                .saturating_sub(known.list.gross(&known.list.taxed(price)));
+            self.limit_to_tiers(&mut best.old, (fees, best.payable), at_ms);
         }
         Ok(best)
     }
@@ -195,20 +212,23 @@ impl Sale {
     }
 
     /// Refunds what the new tickets do not use up only as far as a return would.
-    fn limit_to_tiers(&self, old: &mut Leaving, (price, payable): (&Price, i64), at_ms: u64) {
+    pub(super) fn limit_to_tiers(
+        &self,
+        old: &mut Leaving,
+        (new_fees, payable): (i64, i64),
+        at_ms: u64,
+    ) {
         let order = old.order.id;
         let returns = self
             .after_sale
             .policy_at(self.terms_number(order))
             .returns
             .as_ref();
-        let returns = returns.filter(|_| !self.is_excused(order, at_ms));
-        let Some((returns, known)) = returns.zip(self.price_list_of(price.version)) else {
+        let Some(returns) =
+            returns.filter(|_| !old.is_overridden && !self.is_excused(order, at_ms))
+        else {
             return;
         };
-        let new_fees = price
-            .total
-            .saturating_sub(known.list.gross(&known.list.taxed(price)));
         let beyond_tickets = payable.saturating_sub(old.worth.saturating_sub(old.for_fees));
         let credited_fees = old
             .for_fees

@@ -90,7 +90,12 @@ impl Sale {
             SetSchedule { schedule } => self.set_schedule(*schedule, changes),
             VoidTickets { order, places } => self.void_tickets(*order, places, changes),
             RefundAmount { order, amount } => self.refund_amount(*order, *amount),
-            NoteReversal { order, index, note } => self.note_reversal(*order, *index, note),
+            NoteReversal { order, index, note } => {
+                self.note_reversal(*order, *index, note.as_ref())
+            }
+            RefundAtCounter { ask } => self.refund_at_counter(ask, changes),
+            ExchangeAtCounter { ask } => self.exchange_at_counter(ask, changes),
+            Rebook { step } => self.rebook(partner, step, changes),
             SettleDebts { debts } => self.settle_debts(debts),
             PayOut {
                 order,
@@ -125,10 +130,12 @@ impl Sale {
                 payment,
                 contact,
                 tender,
+                voucher,
             } => self.sell_at_counter(
-                partner,
+                request,
                 (*hold, *order),
                 (payment, tender),
+                *voucher,
                 contact.as_ref(),
                 changes,
             ),

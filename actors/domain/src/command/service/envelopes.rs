@@ -15,6 +15,9 @@ impl Service {
             GiveTicket { holder, .. } | DescribeTicket { holder, .. } => holder.as_mut(),
             DescribeOrder { contact, .. } | SellAtCounter { contact, .. } => contact.as_mut(),
             ResolveMessages { resolution } => resolution.contact.as_mut(),
+            NoteReversal { note, .. } => note.as_mut(),
+            RefundAtCounter { ask } => ask.note.as_mut(),
+            ExchangeAtCounter { ask } => ask.note.as_mut(),
             AskReminder { contact } | ReserveHold { contact, .. } => Some(contact),
             _ => None,
         }
@@ -24,6 +27,8 @@ impl Service {
         use Service::*;
         match self {
             PayOut { tender, .. } | SellAtCounter { tender, .. } => Some(tender),
+            RefundAtCounter { ask } => Some(&mut ask.tender),
+            ExchangeAtCounter { ask } => Some(&mut ask.tender),
             _ => None,
         }
     }
@@ -32,7 +37,10 @@ impl Service {
     /// and names the clerk's current cash session.
     pub fn as_asked(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
-        let has_tender = matches!(self.kind(), PayOut | SellAtCounter);
+        let has_tender = matches!(
+            self.kind(),
+            PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter
+        );
         let may_be_sealed = matches!(
             self.kind(),
             GiveTicket
@@ -42,6 +50,7 @@ impl Service {
                 | DescribeOrder
                 | ReserveHold
                 | ResolveMessages
+                | NoteReversal
         );
         let mut asked = (may_be_sealed || has_tender).then(|| self.clone())?;
         if let Some(tender) = asked.tender_mut() {

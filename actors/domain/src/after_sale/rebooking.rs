@@ -1,0 +1,48 @@
+//! The records of an exchange for another event. `command/rebook.rs` describes its steps.
+
+use std::sync::Arc;
+
+use crate::ids::{OrderId, SaleId};
+use crate::till::Tender;
+use crate::vault::Envelope;
+
+/// An exchange under way. The new event keeps it until the old one has decided.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rebooking {
+    pub old_event: SaleId,
+    pub trade_in: TradeIn,
+    /// The buyer, sealed for the new event.
+    pub contact: Option<Arc<Envelope>>,
+    /// The type and the holder of each old ticket, sealed for the new event.
+    pub holders: Vec<(String, Option<Arc<Envelope>>)>,
+}
+
+/// The old event's half. Amounts are in minor units.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TradeIn {
+    pub order: OrderId,
+    pub places: Vec<u16>,
+    pub new_event: SaleId,
+    pub new_order: OrderId,
+    /// The price of the new order.
+    pub total: i64,
+    pub credit: i64,
+    pub refund: i64,
+    /// A manager waives the policy's deadline and fee.
+    pub is_overridden: bool,
+    pub note: Option<Arc<Envelope>>,
+    pub tender: Tender,
+}
+
+/// The old event's decision, which never changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Rebooked {
+    pub event: SaleId,
+    pub order: OrderId,
+    /// The index of the reversal that took the old tickets back, or `None` if the exchange was refused.
+    pub reversal: Option<u32>,
+}
+
+stored!(Rebooking: old_event trade_in contact holders);
+stored!(TradeIn: order places new_event new_order total credit refund is_overridden note tender);
+stored!(Rebooked: event order reversal);

@@ -1,0 +1,67 @@
+//! `ExchangeAtCounter`: staff exchange tickets of any partner's order for other places in the same event.
+//!
+//! It is a `Deal::Move` whose difference goes through the till. It adds no ticket, so the sale need not be open.
+
+use std::sync::Arc;
+
+use super::PaymentReference;
+use super::service::Served;
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::outcome::SeatRun;
+use crate::rejection::Rejection;
+use crate::sale::{CounterQuote, Sale};
+use crate::till::{Purpose, Tender};
+use crate::vault::Envelope;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CounterExchange {
+    pub order: OrderId,
+    /// Empty for all tickets.
+    pub places: Vec<u16>,
+    pub new_order: OrderId,
+    pub seats: Vec<SeatRun>,
+    pub takes_house_seats: bool,
+    /// A manager waives the policy's deadline and fee.
+    pub is_overridden: bool,
+    /// See `CounterQuote::check`.
+    pub difference: Option<i64>,
+    pub payment: PaymentReference,
+    pub note: Option<Arc<Envelope>>,
+    pub tender: Tender,
+}
+
+stored!(CounterExchange: order places new_order seats takes_house_seats is_overridden difference payment note tender);
+
+impl Sale {
+    pub fn quote_counter_exchange(
+        &self,
+        ask: &CounterExchange,
+        now_ms: u64,
+    ) -> Result<CounterQuote, Rejection> {
+        Ok(self.check_counter_move(ask, now_ms.max(self.now_ms))?.1)
+    }
+
+    pub(super) fn exchange_at_counter(
+        &mut self,
+        ask: &CounterExchange,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let (agreed, quote, house_seats) = self.check_counter_move(ask, self.now_ms)?;
+        quote.check(ask.difference)?;
+        let new = self.orders.check_new(ask.new_order)?;
+
+        self.with_reversal_note(ask.order, ask.note.as_ref(), |sale| {
+            sale.at_till(
+                &ask.tender,
+                Purpose::Exchange,
+                &[ask.new_order, ask.order],
+                |sale| {
+                    sale.with_house_seats(&house_seats, changes, |sale, changes| {
+                        Ok(sale.close_deal(agreed, (ask.new_order, new), &ask.payment, changes))
+                    })
+                },
+            )
+        })
+    }
+}

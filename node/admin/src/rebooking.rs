@@ -1,0 +1,81 @@
+//! Carries an exchange for another event through its later steps, for the clerk's request or in place of a lost one.
+
+use std::sync::Arc;
+
+use domain::Sale;
+use domain::after_sale::TradeIn;
+use domain::command::{RebookStep, Service};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use domain::vault::Envelope;
+use onsale_api::operation::Answer;
+use onsale_api::privacy::Person;
+use onsale_api::problem::Problem;
+use onsale_engine::archive::ArchiveNote;
+
+use crate::Admin;
+
+impl Admin {
+    /// Seals a person of one event for another, without what refers to the old order or its seller.
+    pub fn reseal(
+        &self,
+        envelope: &Envelope,
+        (from, to): (u64, u64),
+        partner: PartnerId,
+    ) -> Result<Arc<Envelope>, Problem> {
+        let sealed = self.parts.place.master_file().open().and_then(|master| {
+            let person = Person {
+                subject: String::new(),
+                order_url: String::new(),
+                ..master.open(from, envelope)?
+            };
+            master.seal(to, partner, &person)
+        });
+        sealed.map(Arc::new).map_err(Problem::rejected)
+    }
+
+    /// Returns whether the old event has taken its tickets back.
+    pub async fn decide_rebooking(&self, old_event: u64, trade_in: TradeIn) -> Answer<bool> {
+        let step = Box::new(RebookStep::Decide {
+            trade_in: Box::new(trade_in),
+        });
+        let decided = self
+            .carry_out(
+                old_event,
+                IdempotencyKey(0),
+                Service::Rebook { step }.into(),
+            )
+            .await?;
+        Ok(decided.seats.seats() > 0)
+    }
+
+    pub async fn finish_rebooking(
+        &self,
+        new_event: u64,
+        order: OrderId,
+        is_agreed: bool,
+    ) -> Answer<()> {
+        let step = Box::new(RebookStep::Finish { order, is_agreed });
+        self.serve(new_event, IdempotencyKey(0), Service::Rebook { step })
+            .await
+            .map(drop)
+    }
+
+    /// Finishes the exchanges into an event that this node leads.
+    pub(crate) async fn resume_rebookings(&self, event_id: u64) -> Answer<()> {
+        let replica = self.leading_replica(event_id)?;
+        let look = |sale: &Sale, _| sale.desk().rebookings.clone();
+        // An event with unfinished exchanges is not archived.
+        let found = replica
+            .read_or_note(look, |_: &ArchiveNote| Some(Vec::new()))
+            .await;
+        for rebooking in found.map_err(|failure| self.read_failed(failure))? {
+            let (old_event, order) = (rebooking.old_event.0, rebooking.trade_in.new_order);
+            // The tickets of a deleted event are gone, so the buyer keeps the new ones.
+            let is_deleted = self.entry(old_event).is_err();
+            let is_agreed =
+                is_deleted || self.decide_rebooking(old_event, rebooking.trade_in).await?;
+            self.finish_rebooking(event_id, order, is_agreed).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,106 @@
+// The dialog that exchanges tickets for other seats or another date.
+
+import { get, now } from "../api.js";
+import { dialog, form } from "../ask.js";
+import { bar, button, field, fill, h, link, quiet, select } from "../dom.js";
+import { dated, t } from "../text.js";
+import { newSeats } from "./new-seats.js";
+import { Settlement, previewProblem, reasonField, ticketChoice } from "./parts.js";
+
+/** How long after its start an event without an end is still offered. */
+const RUNNING_MS = 4 * 3600000;
+
+/** Lists the organiser's other events that are not over, those of the same name first. @param {Page} page */
+async function otherEvents({ event, signal }) {
+  /** @type {Api["EventList"]} */
+  const { events } = await get("/v1/events", signal);
+  /** @param {Api["EventEntry"]} other */
+  const isOver = ({ starts_at, ends_at }) => (ends_at ? Date.parse(ends_at) : Date.parse(starts_at ?? "") + RUNNING_MS) < now();
+  return events
+    .filter((other) => other.event_id !== event.event_id && other.state === "opened" && !isOver(other))
+    .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
+    .sort((a, b) => Number(b.name === event.name) - Number(a.name === event.name) || (a.starts_at ?? "").localeCompare(b.starts_at ?? ""));
+}
+
+/** @param {OrderView} view */
+export async function exchange(view) {
+  const { page, path, order } = view;
+  const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [event_id, dated(name, starts_at_local)]);
+  const settlement = new Settlement(view, `${path}/exchange`, "primary");
+  const update = () => change(() => {});
+  const [choice, reason, hall] = [ticketChoice(view, update), reasonField("", false), h("div", { class: "stack" })];
+  const performance = select({ onchange: () => change(openHall) }, [[page.event.event_id, t("exchange.same")], ...others]);
+  const override = h("input", { type: "checkbox", onchange: update });
+  const code = h("input", { autocomplete: "off", onchange: update });
+  const codeField = field(t("exchange.code"), code, t("exchange.code.hint"));
+  /** @type {import("./new-seats.js").NewSeats | undefined} */
+  let seats;
+  let [turn, waiting, leaving, isOver] = [Promise.resolve(), 0, new AbortController(), false];
+  const label = () => t("exchange.confirm", { count: choice.places().length });
+  const complimentary = order.payment_reference === "complimentary" && order.total === 0;
+
+  async function leaveHall() {
+    leaving.abort();
+    await seats?.release();
+    seats = undefined;
+  }
+
+  async function openHall() {
+    await leaveHall();
+    fill(hall);
+    leaving = new AbortController();
+    const [eventId, signal] = [Number(performance.value), AbortSignal.any([leaving.signal, page.signal])];
+    codeField.hidden = eventId === page.event.event_id || complimentary;
+    const options = () => ({ complimentary, codes: codeField.hidden ? [] : code.value.split(/[\s,]+/).filter(Boolean) });
+    seats = await newSeats(page, eventId, signal, choice.tickets, change, options);
+    fill(hall, seats.element);
+  }
+
+  /** @param {import("./new-seats.js").NewSeats} target */
+  async function quote({ eventId, selection, holdSelection, release }) {
+    const [places, chosen] = [choice.places(), selection()];
+    const [isSame, missing] = [eventId === page.event.event_id, places.length - chosen.length];
+    reason.querySelector("input")?.toggleAttribute("required", override.checked);
+    // Within one performance, the exchange takes its seats without a hold.
+    if (isSame || missing || !places.length) await release();
+    if (missing || !places.length) return void settlement.clear(label(), quiet(missing ? t("exchange.missing", { count: missing }) : t("refund.select")));
+    const cart = isSame ? null : await holdSelection();
+    const wanted = cart ? { other_event: { event_id: eventId, hold_id: cart.hold_id, total: cart.price?.total ?? 0 } } : { seats: chosen };
+    if (!waiting) await settlement.quote(label(), { places, override_policy: override.checked, ...wanted });
+  }
+
+  /** Makes one edit at a time, and quotes the last. @param {() => unknown} edit @returns {Promise<void>} */
+  function change(edit) {
+    settlement.clear(label());
+    waiting++;
+    return (turn = turn.then(async () => {
+      waiting--;
+      if (isOver) return;
+      await edit();
+      if (seats) await quote(seats);
+    }).catch((error) => void settlement.clear(label(), previewProblem(error, seats ? update : () => change(openHall)))));
+  }
+
+  /** @param {Api["Exchanged"]} made */
+  function showResult({ event_id, order_id }) {
+    const open = link(t("exchange.done.open"), `#/events/${event_id}/orders/${order_id}`, "button primary");
+    const instruction = settlement.instruction && h("p", {}, h("strong", {}, settlement.instruction));
+    [seats, isOver] = [undefined, true];
+    fill(whole, h("div", { class: "stack", role: "status" }, h("h3", {}, t("exchange.done")), instruction, quiet(t("exchange.done.hint"))), bar(open));
+    open.focus();
+  }
+
+  const whole = h("div", { class: "stack" });
+  settlement.onrefused = update;
+  dialog(t("exchange.title"), (close) => fill(whole, h("div", { class: "wide split refund-exchange" },
+    h("div", { class: "stack" }, choice.element, others.length > 0 && field(t("exchange.performance"), performance), hall),
+    form([codeField, page.may("money:refund") && h("label", { class: "check" }, override, t("exchange.override")), settlement.element, reason],
+      [settlement.confirm, button(t("cancel"), close)], async (given, key) => showResult(await settlement.send(given.reason, key))))));
+  whole.closest("dialog")?.addEventListener("close", () => {
+    isOver = true;
+    turn.then(leaveHall);
+    // The map has taken the page's stream of live data.
+    if (!page.signal.aborted) page.reload();
+  });
+  await change(openHall);
+}

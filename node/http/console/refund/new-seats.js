@@ -1,0 +1,95 @@
+// The new seats of an exchange in one performance: its live map, the selection, and the cart that holds it.
+
+import { get, send } from "../api.js";
+import { bar, button, fill, h, select } from "../dom.js";
+import { FREE } from "../hall.js";
+import { follow } from "../live.js";
+import { byPrice, legend, seatMap } from "../seat-map.js";
+import { seatName, t } from "../text.js";
+
+/** @typedef {{section: number, seat: number, name: string, isHouseSeat?: boolean}} Place */
+/** @typedef {Awaited<ReturnType<typeof newSeats>>} NewSeats */
+
+/**
+ * @param {Page} page @param {number} eventId @param {AbortSignal} signal
+ * @param {() => Api["CaseTicket"][]} tickets The old tickets.
+ * @param {(edit: () => unknown) => unknown} change Runs one edit at a time.
+ * @param {() => object} options More fields of the cart.
+ */
+export async function newSeats(page, eventId, signal, tickets, change, options) {
+  const path = `/v1/events/${eventId}`;
+  /** @type {[Api["Tariff"], import("../seat-map.js").SeatMap]} */
+  const [tariff, map] = await Promise.all([get(`${path}/tariff`, signal), seatMap({ ...page, path, signal }, pick)]);
+  const { hall, painter, reasons } = map;
+  const [colouring, meaning] = byPrice(hall, tariff);
+  const names = h("ul", { class: "refund-seats", "aria-label": t("exchange.new") });
+  /** @type {Place[]} */
+  let places = [];
+  /** @type {Api["Cart"] | null} */
+  let cart = null;
+  /** @param {Place} place */
+  const indexOf = ({ section, seat }) => (hall.standing[section] ? -1 : hall.first[section] + seat);
+
+  /** @param {number} seat @returns {void} */
+  function pick(seat) {
+    const [isHouseSeat, labels, place] = [reasons.of(seat)?.house_seats, hall.nameOf(seat), hall.locate(seat)];
+    if (!painter.chosen.has(seat) && hall.state[seat] !== FREE && !isHouseSeat) return;
+    change(() => {
+      const others = places.filter((other) => indexOf(other) !== seat);
+      const name = labels ? t("map.seat", labels) : hall.sections[place.section].name;
+      places = others.length < places.length ? others : [...places, { ...place, name, isHouseSeat }];
+    });
+  }
+
+  /** @param {object} body @returns {Promise<Api["Cart"]>} */
+  const hold = async (body) => (cart = await send("POST", `${path}/counter/holds`, { ...options(), ...body, replaces: cart?.hold_id }));
+
+  async function release() {
+    const held = cart;
+    cart = null;
+    // A hold that is not released ends by itself.
+    if (held) await send("POST", `${path}/holds/${held.hold_id}/release`).catch(() => {});
+  }
+
+  async function findBest() {
+    const found = await hold({ lines: [{ quantity: tickets().length, category: category.value ? Number(category.value) : undefined }] });
+    places = found.places.map((place) => ({ ...place, name: seatName(place.name) }));
+  }
+
+  /** Holds the selection with the old tickets' types. Places of one type share a line, because a hold has few. */
+  function holdSelection() {
+    /** @type {Map<string, {ticket_type: string, seats: object[], quantity: number, section?: number}>} */
+    const lines = new Map();
+    tickets().forEach((ticket, at) => {
+      const { section, seat } = places[at];
+      const ticket_type = tariff.types.find((type) => type.ticket_type === ticket.ticket_type)?.ticket_type ?? "";
+      const area = hall.standing[section] ? section : undefined;
+      const line = lines.get(`${area} ${ticket_type}`) ?? { ticket_type, seats: /** @type {object[]} */ ([]), quantity: 0, section: area };
+      if (area === undefined) line.seats.push({ section, seat });
+      else line.quantity++;
+      lines.set(`${area} ${ticket_type}`, line);
+    });
+    return hold({ lines: [...lines.values()], house_seats: places.some((place) => place.isHouseSeat) });
+  }
+
+  /** Shows the selection and returns it. A place too many replaces the oldest. */
+  function selection() {
+    places = places.slice(Math.max(0, places.length - tickets().length));
+    painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
+    painter.repaint();
+    fill(names, places.map(({ name }) => h("li", {}, name))).hidden = !places.length;
+    return places.map(({ section, seat }) => ({ section, seat }));
+  }
+
+  const category = select({ "aria-label": t("column.category") }, [["", t("exchange.any")], ...hall.categories.map(({ name }, at) => [at, name])]);
+  const areas = hall.areas.map(({ section }) => ({ section, seat: 0, name: hall.sections[section].name }));
+  // Finding seats takes a hold, which an exchange within one performance does not need.
+  const canFind = hall.size > 0 && (eventId !== page.event.event_id || page.event.phase === "open");
+  const tools = bar(canFind && [button(t("exchange.best"), () => tickets().length > 0 && change(findBest)), hall.categories.length > 1 && category],
+    areas.map((area) => button(`+ ${area.name}`, () => change(() => places.push(area)))));
+  painter.colouring = colouring;
+  addEventListener("pagehide", release, { signal });
+  follow(signal, [`seats:${eventId}`], map.readers);
+  const element = [tools, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element, names];
+  return { eventId, element, selection, holdSelection, release };
+}

@@ -1,0 +1,128 @@
+// What the dialogs of refunds and exchanges share: the tickets, the reason, and the money.
+
+import { Problem, send } from "../api.js";
+import { isUnknown, problemBox, submit } from "../ask.js";
+import { field, fill, h, input, select } from "../dom.js";
+import { money, seatName, t } from "../text.js";
+import { line, typeName } from "../tickets.js";
+import { METHODS, tillNotice } from "../till/widgets.js";
+
+export const reasonField = (value = "", required = true) => input(t("order.reason"), "reason", { required, value, maxlength: 200 }, t("refund.reason.hint"));
+
+/** Shows why a preview failed. It changed nothing, even if its answer was lost. @param {unknown} error @param {() => unknown} again */
+export const previewProblem = (error, again) => problemBox(isUnknown(error) ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error, again);
+
+/** A checkbox for each ticket, all checked at first. @param {OrderView} view @param {() => unknown} onchange */
+export function ticketChoice({ order, tariff }, onchange) {
+  const boxes = order.tickets.map(() => h("input", { type: "checkbox", checked: true }));
+  const all = h("input", { type: "checkbox", checked: true, onchange: () => boxes.forEach((box) => (box.checked = all.checked)) });
+  const rows = order.tickets.map(({ place, ticket_type, holder, price, entries }, at) => {
+    const facts = [typeName(tariff, ticket_type), holder, order.currency && money(price ?? 0, tariff), entries > 0 && t("refund.used")];
+    return h("label", { class: "check" }, boxes[at], h("span", {}, seatName(place), " ", h("small", {}, facts.filter(Boolean).join(" · "))));
+  });
+  const tickets = () => order.tickets.filter((_, at) => boxes[at].checked);
+  const changed = () => ((all.checked = boxes.every((box) => box.checked)), onchange());
+  return {
+    element: h("fieldset", { onchange: changed }, h("legend", {}, t("column.tickets")),
+      h("div", { class: "refund-tickets" }, rows.length > 2 && h("label", { class: "check" }, all, t("refund.all")), rows)),
+    tickets,
+    places: () => tickets().map(({ number }) => Number(number.split("-")[1])),
+  };
+}
+
+/** Shows the server's quote, and sends exactly the request that was quoted. */
+export class Settlement {
+  #lines = h("div", { "aria-live": "polite" });
+  #payment = h("div", { class: "stack" });
+  #turn = 0;
+  /** @type {string | undefined} The method that the clerk chose. An empty one leaves a refund to be collected. */
+  #chosen;
+  /** @type {(() => {path: string, body: object, instruction?: string}) | null} */
+  #request = null;
+  /** @type {{key: string, path: string, body: object, instruction?: string} | null} A retry repeats this, whatever the dialog shows. */
+  #sent = null;
+  /** @type {() => unknown} Quotes again after a refusal. */
+  onrefused = () => this.#again();
+  /** @type {() => unknown} */
+  #again = () => {};
+
+  /** @param {OrderView} view @param {string} path @param {string} look */
+  constructor(view, path, look) {
+    this.view = view;
+    this.path = path;
+    this.till = tillNotice(view.page);
+    this.confirm = submit("", look);
+    this.element = h("div", { class: "stack" }, this.#lines, this.#payment);
+  }
+
+  /** Says what the clerk has to take or hand over. */
+  get instruction() {
+    return this.#sent?.instruction;
+  }
+
+  /** Disables the button, and drops quotes that are under way. @param {string} label @param {Child} [message] Replaces the amounts. */
+  clear(label, message) {
+    [this.#request, this.#again] = [null, () => {}];
+    fill(this.confirm, label).disabled = true;
+    if (message !== undefined) [fill(this.#lines, message).hidden, this.#payment.hidden] = [!message, true];
+    return ++this.#turn;
+  }
+
+  /** Offers a request that moves no money. @param {string} label @param {string} path @param {object} body */
+  offer(label, path, body) {
+    this.clear(label, null);
+    [this.#request, this.confirm.disabled] = [() => ({ path, body }), false];
+  }
+
+  /** @param {string} label @param {object} body @returns {Promise<void>} */
+  async quote(label, body) {
+    const [turn, again] = [this.clear(label), () => this.quote(label, body)];
+    this.#again = again;
+    try {
+      const quote = await send("POST", `${this.path}/quote`, body);
+      if (turn === this.#turn) this.#show(label, body, quote);
+    } catch (error) {
+      if (turn === this.#turn) this.clear(label, previewProblem(error, again));
+    }
+  }
+
+  /** @param {string} label @param {object} body @param {Api["CounterQuote"]} quote */
+  #show(label, body, { difference, due, credit, refund, at_counter, kept, method: paidBy }) {
+    const amount = (/** @type {number} */ minor) => money(minor, this.view.tariff);
+    /** @param {string} name @param {number} minor @param {string} [look] */
+    const row = (name, minor, look) => minor !== 0 && line(t(`refund.line.${name}`), amount(minor), look);
+    fill(this.#lines, h("div", { class: "inset" },
+      row("paid", credit + refund + kept), row("kept", -kept), row("new", -credit - due),
+      row("online", refund - at_counter, "sum"), row("counter", at_counter, "sum"), row("due", due, "sum"),
+      !due && !refund && line(t("refund.line.nothing"), "", "sum"))).hidden = false;
+
+    const methods = [...METHODS.map((one) => [one, t(`till.method.${one}`)]), ...(due ? [] : [["", t("refund.later")]])];
+    // Money that another seller holds leaves this till only if the clerk says so.
+    const usual = paidBy ?? (this.view.order.payment_reference === "exchange" ? "cash" : "");
+    const method = select({ onchange: () => (this.#chosen = method.value) }, methods, this.#chosen ?? usual);
+    fill(this.#payment, field(t(due ? "exchange.method" : "refund.method"), method), this.till).hidden = !due && !at_counter;
+
+    const sum = due ? t("refund.take", { amount: amount(due) }) : refund > 0 && (credit ? t("refund.back", { amount: amount(refund) }) : amount(refund));
+    fill(this.confirm, label, sum && ` · ${sum}`).disabled = false;
+    this.#request = () => {
+      const paid = (due || at_counter) && method.value ? { amount: amount(due || at_counter), method: method.selectedOptions[0].text } : undefined;
+      return {
+        path: this.path,
+        body: { ...body, difference, method: paid && method.value },
+        instruction: paid && t(due ? "refund.done.take" : "refund.done.back", paid),
+      };
+    };
+  }
+
+  /** @param {string} reason @param {string} key */
+  async send(reason, key) {
+    if (this.#sent?.key !== key) this.#sent = this.#request && { key, ...this.#request() };
+    if (!this.#sent) throw new Error(t("refund.select"));
+    try {
+      return await send("POST", this.#sent.path, { ...this.#sent.body, reason }, key);
+    } catch (error) {
+      if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason)) this.onrefused();
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,343 @@
+//! Voids, refunds and exchanges at a counter. The sections cost 100.00, 200.00 and 40.00, plus a fee of 3.00 a ticket.
+
+use std::sync::Arc;
+
+use domain::Money;
+use domain::after_sale::{Creditor, Rebooking, TradeIn};
+use domain::command::{
+    CounterCart, CounterExchange, CounterRefund, HoldLine, RebookStep, RefundTerms, Service,
+};
+use domain::ids::{HoldId, OrderId, SaleId};
+use domain::outcome::SeatRun;
+use domain::rejection::Rejection;
+use domain::till::{Method, Tender};
+use domain::vault::Envelope;
+
+use crate::policy::shop::{PARTNER, Shop, charge};
+
+const PRICES: &str = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 40 }\nfee = { name = 'Booking', amount = 3, per = 'ticket' }";
+const HALF: &str = "returns.refund_tiers = [{ before = '1 h', percent = 50 }]\n";
+
+fn open() -> Shop {
+    Shop::at_level(
+        3,
+        PRICES,
+        &format!("{HALF}returns.exchange = {{ before = '1 h', fee = 2 }}"),
+    )
+}
+
+fn sealed() -> Option<Arc<Envelope>> {
+    Some(Arc::new(Envelope {
+        master: 1,
+        key: vec![2],
+        sealed: vec![3],
+        print: 4,
+        ..Envelope::default()
+    }))
+}
+
+fn cart(shop: &mut Shop, section: u16, quantity: u16, is_complimentary: bool) -> HoldId {
+    let (hold, lines) = (
+        HoldId(shop.fresh()),
+        vec![HoldLine::General { section, quantity }],
+    );
+    let cart = Box::new(CounterCart {
+        lines,
+        is_complimentary,
+        ..CounterCart::default()
+    });
+    shop.serve(Service::HoldAtCounter { hold, cart }).unwrap();
+    hold
+}
+
+fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
+    let (hold, order) = (
+        cart(shop, 0, quantity, is_complimentary),
+        OrderId(shop.fresh()),
+    );
+    let tender = Tender {
+        seller: PARTNER,
+        ..Tender::default()
+    };
+    shop.serve(Service::SellAtCounter {
+        hold,
+        order,
+        payment: charge().reference,
+        contact: sealed(),
+        tender,
+    })
+    .unwrap();
+    order
+}
+
+fn takings(shop: &Shop, method: Method) -> i64 {
+    shop.sale
+        .all_till_entries()
+        .filter(|it| it.tender.method == method)
+        .map(|it| it.amount)
+        .sum()
+}
+
+fn refund(
+    shop: &mut Shop,
+    order: OrderId,
+    places: &[u16],
+    terms: RefundTerms,
+    amount: i64,
+) -> Result<(), Rejection> {
+    let ask = CounterRefund {
+        order,
+        places: places.to_vec(),
+        terms,
+        difference: Some(-amount),
+        note: sealed(),
+        tender: Tender::default(),
+    };
+    shop.serve(Service::RefundAtCounter { ask: Box::new(ask) })
+}
+
+fn exchange(
+    shop: &mut Shop,
+    order: OrderId,
+    section: u16,
+    is_overridden: bool,
+    difference: i64,
+) -> Result<OrderId, Rejection> {
+    let new_order = OrderId(shop.fresh());
+    let ask = CounterExchange {
+        order,
+        places: vec![0],
+        new_order,
+        seats: vec![SeatRun {
+            section,
+            count: 1,
+            first: 0,
+        }],
+        takes_house_seats: false,
+        is_overridden,
+        difference: Some(difference),
+        payment: charge().reference,
+        note: sealed(),
+        tender: Tender::default(),
+    };
+    shop.serve(Service::ExchangeAtCounter { ask: Box::new(ask) })
+        .map(|()| new_order)
+}
+
+fn twice(shop: &mut Shop, step: RebookStep) {
+    for step in [step.clone(), step] {
+        shop.serve(Service::Rebook {
+            step: Box::new(step),
+        })
+        .unwrap();
+    }
+}
+
+fn begin(old: &Shop, order: OrderId, new: &mut Shop, (section, total): (u16, i64)) -> TradeIn {
+    let hold = cart(new, section, 1, false);
+    let quote = old
+        .sale
+        .quote_trade_in((order, &[0]), total, false, old.now_ms)
+        .unwrap();
+    let trade_in = TradeIn {
+        order,
+        places: vec![0],
+        new_event: SaleId(2),
+        new_order: OrderId(new.fresh()),
+        total,
+        credit: quote.credit,
+        refund: quote.refund,
+        is_overridden: false,
+        note: None,
+        tender: Tender::default(),
+    };
+    let holders = vec![("adult".into(), sealed())];
+    let rebooking = Box::new(Rebooking {
+        old_event: SaleId(1),
+        trade_in: trade_in.clone(),
+        contact: sealed(),
+        holders,
+    });
+    twice(
+        new,
+        RebookStep::Begin {
+            hold,
+            price: Money::new("EUR", total),
+            payment: charge().reference,
+            rebooking,
+        },
+    );
+    trade_in
+}
+
+fn finish(old: &mut Shop, new: &mut Shop, trade_in: &TradeIn) -> bool {
+    twice(
+        old,
+        RebookStep::Decide {
+            trade_in: Box::new(trade_in.clone()),
+        },
+    );
+    let is_agreed = old
+        .sale
+        .rebooked(trade_in.order, trade_in.new_order)
+        .unwrap()
+        .reversal
+        .is_some();
+    twice(
+        new,
+        RebookStep::Finish {
+            order: trade_in.new_order,
+            is_agreed,
+        },
+    );
+    assert!(new.sale.desk().rebookings.is_empty());
+    is_agreed
+}
+
+#[test]
+fn void_undoes_only_a_whole_fresh_counter_sale() {
+    let mut shop = open();
+    let [fresh, stale, exchanged] = [2, 1, 1].map(|count| sell(&mut shop, count, false));
+    let (online, successor) = (
+        shop.buy(1, ""),
+        exchange(&mut shop, exchanged, 0, false, 200).unwrap(),
+    );
+    let is_refused = |shop: &mut Shop, order| {
+        matches!(
+            refund(shop, order, &[0], RefundTerms::Void, 10_300),
+            Err(Rejection::NotReturnable { .. })
+        )
+    };
+    for order in [fresh, online, successor] {
+        assert!(is_refused(&mut shop, order));
+    }
+    shop.now_ms += 30 * 60_000 - 1;
+    refund(&mut shop, fresh, &[], RefundTerms::Void, 20_600).unwrap();
+    shop.now_ms += 1;
+    assert!(is_refused(&mut shop, stale));
+    assert_eq!(takings(&shop, Method::Cash), 20_800);
+    assert!(!shop.sale.has_debts());
+}
+
+#[test]
+fn refund_pays_the_quoted_amount_the_way_it_came() {
+    let mut shop = open();
+    let (cash, online) = (sell(&mut shop, 3, false), shop.buy(3, ""));
+    for (order, at_counter) in [(cash, 5_000), (online, 0)] {
+        let quote = shop
+            .sale
+            .quote_counter_refund(order, &[1], RefundTerms::Policy, shop.now_ms)
+            .unwrap();
+        assert_eq!(
+            (quote.refund, quote.kept, quote.at_counter),
+            (5_000, 5_300, at_counter)
+        );
+        assert_eq!(
+            refund(&mut shop, order, &[1], RefundTerms::Policy, 4_999),
+            Err(Rejection::AmountNotAllowed { most: 5_000 })
+        );
+        refund(&mut shop, order, &[1], RefundTerms::Policy, 5_000).unwrap();
+        refund(&mut shop, order, &[2], RefundTerms::Full, 10_300).unwrap();
+    }
+    assert_eq!(
+        (takings(&shop, Method::Cash), shop.owed(online)),
+        (15_600, 15_300)
+    );
+}
+
+#[test]
+fn exchange_follows_the_policy_unless_it_is_overridden() {
+    for (section, is_overridden, difference) in [
+        (1, false, 10_200),
+        (2, false, -2_900),
+        (1, true, 10_000),
+        (2, true, -6_000),
+    ] {
+        let mut shop = open();
+        let order = sell(&mut shop, 2, false);
+        exchange(&mut shop, order, section, is_overridden, difference).unwrap();
+        assert_eq!(takings(&shop, Method::Cash), 20_600 + difference);
+    }
+    let mut shop = Shop::at_level(3, PRICES, HALF);
+    let order = shop.buy(1, "");
+    assert_eq!(
+        exchange(&mut shop, order, 1, false, 10_000),
+        Err(Rejection::NotReturnable { until_ms: 0 })
+    );
+    exchange(&mut shop, order, 1, true, 10_000).unwrap();
+}
+
+#[test]
+fn complimentary_ticket_stays_free_in_exchanges() {
+    let mut shop = open();
+    let mut order = sell(&mut shop, 2, true);
+    for section in [1, 2] {
+        order = exchange(&mut shop, order, section, false, 0).unwrap();
+    }
+    assert_eq!(shop.sale.price_of_order(order).unwrap().price.total, 0);
+}
+
+#[test]
+fn erasing_a_buyer_erases_the_notes_of_all_their_orders() {
+    let mut shop = open();
+    let (order, other) = (sell(&mut shop, 1, false), sell(&mut shop, 1, false));
+    let successor = exchange(&mut shop, order, 0, true, 0).unwrap();
+    for order in [successor, other] {
+        refund(&mut shop, order, &[], RefundTerms::Full, 10_300).unwrap();
+    }
+    let noted = |shop: &Shop| {
+        [order, successor, other].map(|it| {
+            shop.sale
+                .vault()
+                .envelope(shop.sale.reversals(it)[0].note)
+                .is_some()
+        })
+    };
+    assert_eq!(noted(&shop), [true; 3]);
+    shop.serve(Service::EraseEnvelopes { numbers: vec![0] })
+        .unwrap();
+    assert_eq!(noted(&shop), [false, false, true]);
+}
+
+#[test]
+fn online_order_moves_to_another_date_for_the_difference() {
+    for (wanted, cash, refunded) in [((1, 20_300), 10_200, 0), ((2, 4_300), 0, 2_900)] {
+        let (mut old, mut new) = (open(), open());
+        let order = old.buy(2, "");
+        let trade_in = begin(&old, order, &mut new, wanted);
+        assert!(new.sale.contact(trade_in.new_order).is_none());
+        assert!(finish(&mut old, &mut new, &trade_in));
+        let both = |method| takings(&old, method) + takings(&new, method);
+        assert_eq!(
+            (both(Method::Cash), both(Method::Other), old.owed(order)),
+            (cash, 0, refunded)
+        );
+        assert_eq!(old.sale.tickets(order).unwrap().len(), 1);
+        let ticket = new.sale.tickets(trade_in.new_order).unwrap()[0];
+        assert!(
+            new.sale.contact(ticket.order).is_some() && new.sale.holder(ticket.number).is_some()
+        );
+    }
+}
+
+#[test]
+fn second_exchange_of_the_same_ticket_is_undone() {
+    let (mut old, mut new, mut third) = (open(), open(), open());
+    let order = sell(&mut old, 1, false);
+    third.fresh();
+    let [won, lost] = [&mut new, &mut third].map(|new| begin(&old, order, new, (1, 20_300)));
+    assert!(finish(&mut old, &mut new, &won));
+    assert!(!finish(&mut old, &mut third, &lost));
+    assert!(third.sale.tickets(lost.new_order).is_err());
+    assert_eq!(
+        [Method::Cash, Method::Other].map(|method| takings(&third, method)),
+        [0, 0]
+    );
+    assert_eq!(
+        third.sale.debt(Creditor::Buyer {
+            order: lost.new_order
+        }),
+        0
+    );
+    assert!(third.sale.books().balances().all(|leg| leg.amount == 0));
+}

@@ -1,0 +1,102 @@
+// Voids, refunds and exchanges at the counter. The best seats cost 80.00, and the balcony 30.00.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { go, inspect, press, rig, tab } from "./browser.mjs";
+import { until } from "./node.mjs";
+
+const PRICES = 'currency = "EUR"\ntype = { id = "adult" }\nprices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }';
+const HALF = '[returns]\nrefund_tiers = [{ before = "1 h", percent = 50 }]\n';
+
+async function show(name, days, policy = `${HALF}exchange = { before = "1 h", fee = 2 }`) {
+  const id = await rig.node.theatre(name, { starts: new Date(Date.now() + days * 86400000).toISOString() });
+  await rig.node.call("PUT", `/v1/events/${id}/prices`, PRICES);
+  await rig.node.call("PUT", `/v1/events/${id}/policy`, policy);
+  return id;
+}
+
+async function clerk(t, options) {
+  const { partner_id } = await rig.node.call("POST", "/v1/partners", { name: `Counter ${Date.now()}` });
+  const { key } = await rig.node.call("POST", "/v1/keys", { role: "box-office", organiser: "Opera", partner_id });
+  return tab(t, { key, ...options });
+}
+
+const openOrder = async (page, id, count) => go(page, `#/events/${id}/orders/${(await rig.node.sell(id, count, { name: "Ada Example" })).order_id}`);
+const seats = async (id) => (await rig.node.call("GET", `/v1/events/${id}`)).seats;
+
+test("a clerk voids a sale, and refunds one ticket of three by the policy", async (t) => {
+  const [page, id] = [await clerk(t), await show("Tosca", 30)];
+  const dialog = page.getByRole("dialog");
+  await openOrder(page, id, 2);
+  await press(page, "Void sale");
+  await press(dialog, "Void sale · €160.00");
+  await page.getByText("This order has no valid tickets").waitFor();
+
+  await openOrder(page, id, 3);
+  await press(page, "Refund tickets");
+  await dialog.getByLabel("All tickets").uncheck();
+  await dialog.getByText("Select at least one ticket.").waitFor();
+  await dialog.getByRole("checkbox").nth(2).check();
+  assert.equal(await dialog.getByRole("radio").count(), 0);
+  await press(dialog, "Refund 1 ticket · €40.00");
+  await page.getByText("Pay €40.00 back to the buyer (Cash).").waitFor();
+  assert.equal((await seats(id)).sold, 2);
+});
+
+test("a manager overrides the policy with a reason", async (t) => {
+  const [page, id] = [await tab(t, { key: await rig.node.organiser("Opera") }), await show("Carmen", 30, HALF)];
+  const dialog = page.getByRole("dialog");
+  await openOrder(page, id, 2);
+  await press(page, "Refund tickets");
+  await dialog.getByRole("checkbox").first().uncheck();
+  await dialog.locator("label", { hasText: "In full" }).click();
+  await dialog.getByLabel("Reason").fill("Blocked <view>");
+  await dialog.getByRole("button", { name: "Refund 1 ticket · €80.00" }).waitFor();
+  await inspect(page, "refund-tickets");
+  await press(dialog, "Refund 1 ticket · €80.00");
+  await page.locator(".timeline li", { hasText: "Reason: Blocked <view>" }).filter({ hasText: "Seat" }).locator("time").waitFor();
+
+  await press(page, "Exchange");
+  await dialog.getByRole("combobox").filter({ hasText: "Any price band" }).selectOption({ label: "Balcony" });
+  await press(dialog, "Best available");
+  await dialog.getByText("allows no exchange").waitFor();
+  await dialog.getByLabel("Override the policy").check();
+  await dialog.getByLabel("Reason").fill("Too loud");
+  await press(dialog, "Exchange 1 ticket · return €50.00");
+  await dialog.getByText("Pay €50.00 back to the buyer (Cash).").waitFor();
+});
+
+test("an exchange for another date happens once although its answer is lost", async (t) => {
+  const [page, friday, saturday] = [await clerk(t), await show("Norma", 30), await show("Norma", 31)];
+  const dialog = page.getByRole("dialog");
+  await openOrder(page, friday, 2);
+  await press(page, "Exchange");
+  await dialog.getByText("Select 2 more seats.").waitFor();
+  await dialog.getByLabel("Performance").selectOption(String(saturday));
+  await dialog.getByLabel("Promo code").waitFor();
+  await press(dialog, "Best available");
+  await dialog.getByRole("button", { name: "Exchange 2 tickets · take €4.00" }).waitFor();
+  await inspect(page, "exchange-tickets");
+  await page.route("**/exchange", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await press(dialog, "Exchange 2 tickets · take €4.00");
+  await dialog.locator(".problem.unknown button").click();
+  await dialog.getByText("Take €4.00 from the buyer (Cash).").waitFor();
+  await dialog.getByRole("link", { name: "Open the new order" }).click();
+  await page.waitForURL(new RegExp(`/events/${saturday}/orders/`));
+  assert.deepEqual([(await seats(friday)).sold, (await seats(saturday)).sold], [0, 2]);
+});
+
+test("a refusal is explained in Chinese, and an abandoned exchange releases its seats", async (t) => {
+  const [page, friday, saturday] = [await clerk(t, { locale: "zh-CN" }), await show("Aida", 30, HALF), await show("Aida", 31)];
+  const dialog = page.getByRole("dialog");
+  await openOrder(page, friday, 1);
+  await press(page, "换票");
+  await dialog.getByRole("combobox").first().selectOption(String(saturday));
+  await dialog.getByLabel("优惠码").waitFor({ state: "visible" });
+  await press(dialog, "最佳可售座位");
+  await dialog.getByText("这些门票目前不可换").waitFor();
+  assert.equal((await seats(saturday)).held, 1);
+  await page.keyboard.press("Escape");
+  await until("the seat is released", async () => (await seats(saturday)).held === 0);
+});
