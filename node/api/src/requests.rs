@@ -31,7 +31,7 @@ pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
     TakeBack, TakeLease, Through, places,
 };
-pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve};
+pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};
 pub use self::emails::{EmailPart, EmailQuery, TestMessage};

@@ -16,7 +16,7 @@ use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterHold, CounterOrder};
-use onsale_api::responses::{Cart, CartPlace, PrintedOrder};
+use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, moment_text};
 use onsale_engine::input::{Stamp, ToRecord as _};
 use onsale_engine::seat_names::place_name;
@@ -180,6 +180,7 @@ pub async fn sell(
 ) -> Answer<PrintedOrder> {
     let method: Method = PaymentMethod::of_reference(&asked.payment_reference).into();
     let (expected, tendered) = (asked.total, asked.tendered);
+    let code = asked.voucher.clone();
     let (hold, payment, contact) = asked.into_domain()?;
     let (partner, order) = (seller(by).0, OrderId(key.0));
     if tendered.is_some() && !matches!(method, Method::Cash) {
@@ -190,16 +191,30 @@ pub async fn sell(
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
     admin.must_handle(by, event_id, Subject::Hold(hold)).await?;
+    let voucher = match (code, expected) {
+        (None, _) => None,
+        (Some(_), None) => {
+            return Err(Problem::bad_request(
+                "total: is required with a voucher. Give the amount that is left to pay",
+            )
+            .into());
+        }
+        (Some(code), Some(rest)) => Some((
+            admin
+                .look(&replica, move |sale, _| voucher_key(sale, &code))
+                .await?,
+            rest,
+        )),
+    };
     // A retry finds no hold, and gets the first answer.
     let check = move |sale: &Sale, _| {
         sale.hold(hold).map_or(Ok(()), |_| {
             must_print(sale, partner)?;
-            must_cover(
-                sale.price_of_hold(hold)
-                    .map_or(0, |priced| priced.price.total),
-                expected,
-                tendered,
-            )
+            let total = sale
+                .price_of_hold(hold)
+                .map_or(0, |priced| priced.price.total);
+            let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
+            must_cover(total - credit, expected, tendered)
         })
     };
     admin.look(&replica, check).await??;
@@ -210,7 +225,7 @@ pub async fn sell(
         Some(admin.seal(event_id, partner, &contact).await?)
     };
 
-    if has_counter_commands(admin) {
+    if voucher.is_some() || has_counter_commands(admin) {
         let tender = Tender {
             tendered: tendered.unwrap_or(0),
             ..till::tender(admin, by, event_id, method)
@@ -221,6 +236,7 @@ pub async fn sell(
             payment,
             contact,
             tender,
+            voucher,
         };
         admin
             .command_as(seller(by), event_id, key, sell.into())
@@ -256,9 +272,21 @@ pub async fn sell(
         .map_err(unknown_unless_gone(key))?)
 }
 
+fn voucher_key(sale: &Sale, code: &str) -> u128 {
+    onsale_api::voucher::key_in(sale, code, CommandKind::SellAtCounter.about().level)
+}
+
+pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answer<VoucherBalance> {
+    admin
+        .report(event_id, move |sale, _| VoucherBalance {
+            balance: sale.spendable(voucher_key(sale, &code)),
+        })
+        .await
+}
+
 fn must_cover(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
-        let why = "the cart has changed and has another total now. Open it again";
+        let why = "the amount to pay has changed. Clear the cart and start again";
         return Err(Problem::new(Reason::Conflict, why));
     }
     if tendered.is_some_and(|tendered| tendered < total) {

@@ -4,8 +4,10 @@ use actix_web::HttpResponse;
 use domain::command::Command;
 use domain::ids::{HoldId, OrderId};
 use onsale_api::problem::Problem;
-use onsale_api::requests::{self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve};
-use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff};
+use onsale_api::requests::{
+    self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode,
+};
+use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff, VoucherBalance};
 use onsale_auth::role::Right::*;
 use onsale_house::{counter, reservations};
 
@@ -28,6 +30,9 @@ pub fn rows(rows: &mut RouteTable) {
         .takes::<CounterOrder>().answers::<PrintedOrder>()
         .says("Confirms a hold that was paid at the box office and returns its tickets. The order \
              ID is the idempotency key.");
+    rows.post("/v1/events/{event_id}/counter/voucher", needs(SellAtCounter), voucher)
+        .takes::<VoucherCode>().answers::<VoucherBalance>()
+        .says("Returns the balance of a voucher.");
     rows.put("/v1/events/{event_id}/holds/{hold_id}/reservation", needs(SellAtCounter), reserve)
         .takes::<Reserve>()
         .says("Keeps a counter hold under a name until it is collected, or changes its name and \
@@ -77,6 +82,12 @@ async fn sell(call: Call) -> Response {
     let (event_id, key, by) = (call.number("event_id")?, call.key, call.operator()?);
     let asked: CounterOrder = call.json()?;
     call.answer(move |admin| async move { counter::sell(&admin, &by, event_id, key, asked).await })
+        .await
+}
+
+async fn voucher(call: Call) -> Response {
+    let (event_id, VoucherCode { code }) = (call.number("event_id")?, call.json()?);
+    call.answer(move |admin| async move { counter::voucher_balance(&admin, event_id, code).await })
         .await
 }
 

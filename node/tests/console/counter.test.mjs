@@ -44,6 +44,23 @@ test("a sale with change takes under ten seconds by keyboard alone", async (t) =
   assert.deepEqual([request.postDataJSON().payment_reference, request.postDataJSON().tendered], ["card", undefined]);
 });
 
+test("a gift voucher pays its part once, and the change is on the rest", async (t) => {
+  const [page, id, code] = [await clerk(t), await rig.node.theatre("Otello"), "GIFT-2345-6789"];
+  await rig.node.call("POST", `/v1/events/${id}/books/transfers`, { kind: "voucher_sold", reference: "gift", amount: "50.00", code });
+  async function enterVoucher() {
+    await go(page, `#/events/${id}/sell?best=1`);
+    await page.locator("summary", { hasText: "Gift voucher" }).click();
+    await page.getByLabel("Gift voucher").fill(code.toLowerCase());
+    await page.getByLabel("Cash received").fill("30");
+  }
+  await enterVoucher();
+  await press(page, "Sell 1 ticket · €28.00");
+  await page.getByText("Sold: order 1").waitFor();
+  assert.match(await page.locator(".sell-change").innerText(), /€2\.00/);
+  await enterVoucher();
+  await page.getByText("This voucher is used up").waitFor();
+});
+
 test("twenty complimentary tickets and a house seat go out before a waiting room opens", async (t) => {
   const [page, id] = [await clerk(t), await rig.node.theatre("Aida", { open: false })];
   await rig.node.call("POST", `/v1/events/${id}/block`, { names: ["Stalls/C/1-2"], purpose: "Director" });

@@ -1,37 +1,68 @@
 //! `SellAtCounter`: confirms a hold, records the payment at the till and stores the contact, in one step.
 //!
 //! A reservation becomes an order of the seller who takes the money, and passes its contact on unless another is given.
+//! With a voucher, the sale is a `MakeDeal` of the partner who placed the hold, and only the rest goes through the till.
 
 use std::sync::Arc;
 
-use super::PaymentReference;
 use super::service::Served;
+use super::{MakeDeal, Payer, PaymentReference, Request};
 use crate::change::Change;
-use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::ids::{HoldId, OrderId};
+use crate::orders::Deal;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::till::{Purpose, Tender};
 use crate::vault::Envelope;
 
 impl Sale {
+    /// Returns the most that a voucher can pay, or 0 if it is unknown.
+    pub fn spendable(&self, voucher: u128) -> i64 {
+        let known = self.voucher(voucher).zip(self.price_list());
+        known.map_or(0, |(left, (_, prices))| prices.list.chargeable(left))
+    }
+
     pub(super) fn sell_at_counter(
         &mut self,
-        partner: PartnerId,
+        request: &Request<'_>,
         (hold, order): (HoldId, OrderId),
         (payment, tender): (&PaymentReference, &Tender),
+        voucher: Option<(u128, i64)>,
         contact: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
     ) -> Served {
         self.at_till(tender, Purpose::Sale, &[order], |sale| {
-            let held = sale.check_counter_hold(hold, partner)?;
+            let held = sale.check_counter_hold(hold, request.partner)?;
             sale.check_checkout(held.hold())?;
             sale.orders.check_unawaited(hold)?;
             let new = sale.orders.check_new(order)?;
             sale.vault.check_all(contact.into_iter())?;
 
-            let seats = sale
-                .sell(held.sold_by(partner), (order, new), payment, changes)
-                .seats;
+            let partner = voucher.map_or(request.partner, |_| held.hold().partner);
+            let seats = if let Some((key, most)) = voucher {
+                let payer = Payer::Partner {
+                    reference: payment.clone(),
+                    most,
+                };
+                let ask = MakeDeal {
+                    order,
+                    hold,
+                    buyer: held.hold().buyer,
+                    deal: Deal::Voucher { key },
+                    payer,
+                };
+                sale.make_deal(
+                    &Request {
+                        partner,
+                        ..request.clone()
+                    },
+                    &ask,
+                    changes,
+                )?
+            } else {
+                sale.sell(held.sold_by(partner), (order, new), payment, changes)
+                    .seats
+            };
             let reserved = sale.take_reservation_contact(hold);
             // Only a full vault can refuse a reservation's contact. The order stands without it.
             let _refusal = sale.describe_order(

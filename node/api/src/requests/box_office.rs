@@ -55,6 +55,8 @@ pub struct CounterOrder {
     pub payment_reference: String,
     /// The total that the buyer was told, in minor units. If the hold has another, the sale is refused.
     pub total: Option<i64>,
+    /// The code of a voucher that pays as much as it can. `total` is then required, and is the rest.
+    pub voucher: Option<String>,
     /// The cash that the buyer handed over, in minor units. The receipt shows it with the change.
     pub tendered: Option<i64>,
     /// The buyer's name, which staff can search for.
@@ -66,6 +68,12 @@ pub struct CounterOrder {
     /// The seller's customer number for the buyer, used to export and erase personal data.
     #[serde(default)]
     subject: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VoucherCode {
+    pub code: String,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -36,6 +36,12 @@ pub struct Reservation {
 }
 
 #[derive(Serialize, JsonSchema)]
+pub struct VoucherBalance {
+    /// In minor units. 0 if the event does not know the voucher.
+    pub balance: i64,
+}
+
+#[derive(Serialize, JsonSchema)]
 pub struct CartPlace {
     pub section: u16,
     /// The seat's index in its section, starting at 0. Always 0 for a standing ticket.

@@ -55,7 +55,7 @@ export async function open(page) {
   const tariff = await get(`${path}/tariff`, signal);
   if (isPending(path)) {
     const { order, body } = await settle(path);
-    if (order) return sold(page, tariff, order, body.tendered);
+    if (order) return sold(page, tariff, order, body);
     notify(t("reserve.done", { name: body.name }));
   }
 
@@ -73,7 +73,7 @@ export async function open(page) {
     cart.held = null;
     reserved.opener.hidden = true;
     if (order) {
-      /** @type {HTMLElement} */ (fill(whole, sold(page, tariff, order, body.tendered)).querySelector("[data-focus]")).focus();
+      /** @type {HTMLElement} */ (fill(whole, sold(page, tariff, order, body)).querySelector("[data-focus]")).focus();
     } else {
       notify(t("reserve.done", { name: body.name }));
       fill(whole);

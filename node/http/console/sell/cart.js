@@ -12,7 +12,7 @@ export const isPending = (path) => sessionStorage.getItem(path) !== null;
 /** Notes a write in the tab, sends it, and forgets it once its outcome is certain. If one is noted already, as after a
  * reload, that one is repeated under its key and so happens once.
  * @param {string} path @param {{method: string, tail: string, body: object}} [write]
- * @returns {Promise<{order: Api["PrintedOrder"] | null, body: {name: string, tendered?: number}}>} A reservation has no order. */
+ * @returns {Promise<{order: Api["PrintedOrder"] | null, body: {name: string, total?: number, tendered?: number}}>} A reservation has no order. */
 export async function settle(path, write) {
   const isRetry = isPending(path);
   if (!isRetry) sessionStorage.setItem(path, JSON.stringify({ ...write, key: newKey() }));

@@ -1,6 +1,7 @@
 // The form below the cart: the payment with its change, the buyer, and the buttons that sell or reserve.
 
-import { form, submit } from "../ask.js";
+import { send } from "../api.js";
+import { form, problemBox, submit } from "../ask.js";
 import { button, field, fill, h, select } from "../dom.js";
 import { money, plainAmount, t } from "../text.js";
 import { line } from "../tickets.js";
@@ -14,19 +15,39 @@ import { askReservation } from "./reservations.js";
 export function payment(page, tariff, cart, ondone) {
   const [name, email] = ["text", "email"].map((type) => h("input", { type, autocomplete: "off" }));
   const code = h("input", { autocomplete: "off", onchange: applyCodes });
+  const voucher = h("input", { autocomplete: "off", onchange: readBalance });
+  const [credit, voucherProblem] = [h("div"), h("div")];
+  let [balance, balanceRead] = [0, Promise.resolve()];
   const method = select({ onchange: show }, METHODS.map((way) => [way, t(`till.method.${way}`)]));
   const cash = h("input", { inputmode: "decimal", autocomplete: "off", oninput: show, onkeydown: chooseCard });
   const [cashField, change] = [field(t("sell.tendered"), cash), h("div", { "aria-live": "polite" })];
   const paid = h("div", { class: "pair" }, field(t("sell.paid"), method), cashField);
   const [confirm, reserve] = [submit("", "primary large"), button(t("reserve"), askToReserve)];
-  const element = form([paid, change, field(t("reserve.name"), name, t("sell.name.hint")),
-    h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code)))],
+  const element = form([credit, paid, change, field(t("reserve.name"), name, t("sell.name.hint")),
+    h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code))),
+    Boolean(tariff.currency) && h("details", {}, h("summary", {}, t("sell.voucher")), field(t("sell.voucher"), voucher), voucherProblem)],
   [confirm, reserve], sell);
   /** @type {Api["Reservation"] | null} The reservation whose buyer the fields show. */
   let filledFor = null;
+  /** @type {number | undefined} */
+  let shownTotal;
 
+  /** Returns what the voucher leaves to pay. */
+  const payable = () => (cart.held?.price ? Math.max(0, cart.held.price.total - balance) : undefined);
   const takesCash = () => !paid.hidden && !cashField.hidden;
   const received = () => (takesCash() && cash.value.trim() ? minorUnits(cash.value, tariff.decimals) : undefined);
+
+  function readBalance() {
+    balanceRead = balanceRead.then(async () => {
+      const typed = voucher.value.trim();
+      balance = 0;
+      fill(voucherProblem);
+      if (!typed) return;
+      const answer = await send("POST", `${page.path}/counter/voucher`, { code: typed });
+      if (voucher.value.trim() === typed) balance = answer.balance;
+      if (!answer.balance) throw new Error(t("sell.voucher.bad"));
+    }).catch((error) => void fill(voucherProblem, problemBox(error, readBalance))).then(show);
+  }
 
   function applyCodes() {
     const codes = code.value.split(/[\s,]+/).filter(Boolean);
@@ -44,17 +65,20 @@ export function payment(page, tariff, cart, ondone) {
 
   async function sell() {
     if (isPending(page.path)) return ondone(await settle(page.path));
-    const shown = cart.held;
+    const shown = shownTotal;
     if (cart.isChanging && !await cart.turn) return;
+    await balanceRead;
+    if (voucher.value.trim() && !balance) throw new Error(t("sell.voucher.bad"));
     const [{ held }, tendered] = [cart, received()];
-    const total = held?.price?.total;
+    const total = payable();
     // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
-    if (!held || (shown ? total !== shown.price?.total : total && tendered === undefined)) return;
+    if (!held || (shown === undefined ? total && tendered === undefined : total !== shown)) return;
     if (tendered !== undefined && !(tendered >= (total ?? 0))) throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
-    const payment_reference = cart.contents.complimentary ? "complimentary" : method.value;
+    const spent = balance && held.price?.total ? voucher.value.trim() : undefined;
+    const payment_reference = cart.contents.complimentary ? "complimentary" : spent && !total ? "voucher" : method.value;
     // A reservation passes its own contact on, which also has the phone number.
     const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value };
-    ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, ...buyer } }));
+    ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer } }));
   }
 
   async function askToReserve() {
@@ -70,20 +94,23 @@ export function payment(page, tariff, cart, ondone) {
     element.hidden = !held && !cart.isChanging;
     if (element.hidden || reservation !== filledFor) {
       [name.value, email.value, cash.value, method.value] = [reservation?.name ?? "", reservation?.email ?? "", "", "cash"];
-      filledFor = reservation;
+      [voucher.value, balance, filledFor] = ["", 0, reservation];
+      fill(voucherProblem);
     }
     if (!cart.isChanging && document.activeElement !== code) code.value = codes.join(" ");
-    const price = held?.price;
-    paid.hidden = complimentary || price?.total === 0;
+    const [price, total] = [held?.price, payable() ?? NaN];
+    fill(credit, price && total < price.total && line(t("sell.voucher"), money(total - price.total, price)));
+    paid.hidden = complimentary || total === 0;
     cashField.hidden = method.value !== "cash" || !tariff.currency;
     reserve.hidden = complimentary || reservation !== null;
-    cash.placeholder = price ? plainAmount(price.total, price) : "";
-    const due = (received() ?? NaN) - (price?.total ?? NaN);
+    cash.placeholder = price ? plainAmount(total, price) : "";
+    const due = (received() ?? NaN) - total;
     fill(change, !Number.isNaN(due) && line(t(due < 0 ? "sell.short" : "sell.change"), money(Math.abs(due), tariff), "sell-change"));
+    shownTotal = payable();
     const count = places.length;
     if (!held) fill(confirm, t("page.sell"));
     else if (complimentary) fill(confirm, t("sell.comp.confirm", { count }));
-    else fill(confirm, t("sell.confirm", { count }), price && ` · ${money(price.total, price)}`);
+    else fill(confirm, t("sell.confirm", { count }), price && ` · ${money(total, price)}`);
   }
 
   /** Moves to where the clerk types next. It works before the seats are held, so that no key is lost. */

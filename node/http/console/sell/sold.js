@@ -14,8 +14,8 @@ export function nextCustomer(page) {
   page.reload();
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {number} [tendered] */
-export function sold(page, tariff, order, tendered) {
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {{total?: number, tendered?: number}} paid */
+export function sold(page, tariff, order, { total = 0, tendered }) {
   const { order_id, price } = order;
   const next = button(t("sell.next"), () => nextCustomer(page), "primary");
   next.dataset.focus = "";
@@ -24,8 +24,8 @@ export function sold(page, tariff, order, tendered) {
   const code = order.tickets[0]?.code ?? "";
   const element = card(t("sell.sold", { number: String(order.number) }) + (price ? ` · ${money(price.total, price)}` : ""),
     price && tendered !== undefined && h("div", { class: "inset unprinted", role: "status" },
-      line(t("sell.tendered"), money(tendered, price)), line(t("sell.change"), money(tendered - price.total, price), "sell-change")),
-    h("div", { class: "bar unprinted" }, next, printButtons(page, order_id, { tendered }), link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
+      line(t("sell.tendered"), money(tendered, price)), line(t("sell.change"), money(tendered - total, price), "sell-change")),
+    h("div", { class: "bar unprinted" }, next, printButtons(page, order_id), link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
       page.event.test_mode && [
         button(t("sell.scan"), () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`))),
         page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/new", "button")],
@@ -33,7 +33,7 @@ export function sold(page, tariff, order, tendered) {
     h("p", { class: "quiet sell-keys unprinted" }, t("sell.keys.sold")),
     tickets(page, tariff, order));
   // As actions, they explain a failure and offer a retry.
-  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id, { tendered })].map((print) => action(t("print"), print));
+  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map((print) => action(t("print"), print));
   onKeys(element, page.signal, { p: () => p.click(), r: () => r.click() });
   return element;
 }

@@ -93,6 +93,7 @@ fn sell(house: &mut House, hold: HoldId) -> Result<OrderId, Rejection> {
                 order,
                 payment: Default::default(),
                 contact: None,
+                voucher: None,
                 tender,
             }
             .into(),
