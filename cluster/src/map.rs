@@ -24,6 +24,7 @@ mod sites;
 mod snapshot;
 mod stay;
 mod stray;
+mod till;
 pub(crate) mod trail;
 mod trust;
 mod upload;
@@ -54,6 +55,7 @@ pub use sites::{Description, Expelled, Seizure};
 pub use snapshot::BadMapSnapshot;
 pub use stay::{MOVES_LEVEL, MOVES_MAX, Move, MoveStage, Stay, sale_index};
 pub use stray::{STRAYS_MAX, Stray, StrayId};
+pub use till::Tills;
 pub use trail::Trail;
 pub use trust::{Trust, TrustPurpose};
 pub use upload::Uploads;
@@ -87,6 +89,7 @@ pub struct Map {
     pub series: BTreeMap<u64, PutSeriesMember>,
     pub uploads: Uploads,
     pub halls: Halls,
+    pub tills: Tills,
     /// By organiser.
     pub mail_servers: BTreeMap<String, PutMailServer>,
     /// By organiser.
@@ -128,6 +131,7 @@ impl Map {
             Change::TakeInvitation(take) => self.take_invitation(take),
             Change::PutBrake(put) => self.put_brake(put),
             Change::PutRelease(put) => self.put_release(put),
+            Change::AppendToTill(change) => self.tills.append(change),
             Change::PutHall(put) => self.halls.put(put),
             Change::RemoveHall(remove) => self.halls.remove(remove),
             Change::PutUpload(put) => self.put_upload(put),

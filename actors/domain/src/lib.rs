@@ -14,6 +14,7 @@
 //!                            ├─ season:       this event's parts of season tickets
 //!                            └─ waiting_room: the queue, passes and admission rate, if the sale has one
 //!   import:     rows of a file that are staged, and then committed in all their events or in none
+//!   till:       which clerk took or paid out an order's money, and by which method
 //!   audit_log:  which person asked for which command
 //!   price:      evaluates a price list, for orders
 //!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
@@ -83,6 +84,7 @@ mod sizes;
 pub mod state;
 mod tag_index;
 mod ticket;
+pub mod till;
 pub mod vault;
 pub mod venue;
 mod violation;

@@ -233,6 +233,14 @@ fn changes() -> Vec<Change> {
             texts: vec![log::ListedText::default()],
             ..log::PutListing::default()
         }),
+        Change::AppendToTill(log::Till {
+            id: "01".to_owned(),
+            steps: vec![log::TillStep {
+                action: log::TillAction::Open.into(),
+                ..log::TillStep::default()
+            }],
+            ..log::Till::default()
+        }),
         Change::PutHall(log::PutHall {
             id: "01".to_owned(),
             version: 1,

@@ -54,6 +54,14 @@ pub enum MapRejection {
         "halls are limited to 16 MiB for an organiser and 64 MiB for the cluster: delete a hall or a background picture"
     )]
     HallQuotaExceeded,
+    #[error("a till with this name is already open: use it, close it, or choose another name")]
+    TillAlreadyOpen,
+    #[error("this till has been closed: open a new one")]
+    TillClosed,
+    #[error(
+        "an organiser can have 200 open tills, each with 100 cash movements and joins: close a till first"
+    )]
+    TillLimitReached,
     #[error(
         "the change does not fit into a log entry: increase log.segment_mib to 8 or more on every node"
     )]
@@ -84,6 +92,9 @@ impl From<MapRejection> for pb::MapRejection {
             MapRejection::UploadQuotaExceeded => pb::MapRejection::UploadQuotaExceeded,
             MapRejection::HallChanged => pb::MapRejection::HallChanged,
             MapRejection::HallQuotaExceeded => pb::MapRejection::HallQuotaExceeded,
+            MapRejection::TillAlreadyOpen => pb::MapRejection::TillAlreadyOpen,
+            MapRejection::TillClosed => pb::MapRejection::TillClosed,
+            MapRejection::TillLimitReached => pb::MapRejection::TillLimitReached,
             MapRejection::TooLarge => pb::MapRejection::TooLarge,
         }
     }
@@ -114,6 +125,9 @@ impl From<pb::MapRejection> for MapRejection {
             pb::MapRejection::UploadQuotaExceeded => MapRejection::UploadQuotaExceeded,
             pb::MapRejection::HallChanged => MapRejection::HallChanged,
             pb::MapRejection::HallQuotaExceeded => MapRejection::HallQuotaExceeded,
+            pb::MapRejection::TillAlreadyOpen => MapRejection::TillAlreadyOpen,
+            pb::MapRejection::TillClosed => MapRejection::TillClosed,
+            pb::MapRejection::TillLimitReached => MapRejection::TillLimitReached,
             pb::MapRejection::TooLarge => MapRejection::TooLarge,
         }
     }

@@ -17,15 +17,21 @@ impl Map {
         self.encode_with(
             self.uploads.iter().cloned().collect(),
             self.halls.of(None).cloned().collect(),
+            self.tills.iter().cloned().collect(),
         )
     }
 
-    /// Also leaves out the halls.
+    /// Also leaves out the halls and cash sessions.
     pub(super) fn encode_without_uploads(&self) -> Bytes {
-        self.encode_with(Vec::new(), Vec::new())
+        self.encode_with(Vec::new(), Vec::new(), Vec::new())
     }
 
-    fn encode_with(&self, uploads: Vec<pb::PutUpload>, halls: Vec<pb::PutHall>) -> Bytes {
+    fn encode_with(
+        &self,
+        uploads: Vec<pb::PutUpload>,
+        halls: Vec<pb::PutHall>,
+        tills: Vec<pb::Till>,
+    ) -> Bytes {
         let Map {
             nodes,
             descriptions,
@@ -46,6 +52,7 @@ impl Map {
             raised_to,
             uploads: _,
             halls: _,
+            tills: _,
             profiles,
             identity_providers,
             series,
@@ -100,6 +107,7 @@ impl Map {
             releases: releases.values().cloned().collect(),
             uploads,
             halls,
+            tills,
             identity_providers: identity_providers.values().cloned().collect(),
             profiles: profiles
                 .values()
@@ -137,6 +145,7 @@ impl Map {
             listings,
             uploads,
             halls,
+            tills,
             profiles,
             identity_providers,
             series,
@@ -210,6 +219,9 @@ impl Map {
         }
         for put in &listings {
             map.put_listing(put).map_err(rejected)?;
+        }
+        for till in tills {
+            map.tills.insert(till);
         }
         for put in &halls {
             map.halls.insert(put);

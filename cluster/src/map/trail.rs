@@ -159,6 +159,7 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
         Change::PutSeriesMember(put) => (format!("series {}", put.series_id), put.sale_id),
         Change::PutBrake(put) => (super::brake::subject(put), 0),
         Change::PutRelease(put) => (super::release::subject(put), 0),
+        Change::AppendToTill(till) => (format!("till {}", till.id), 0),
         Change::PutHall(put) => (format!("hall {}", put.id), 0),
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
         Change::PutUpload(put) => (format!("upload {}", put.id), 0),

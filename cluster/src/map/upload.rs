@@ -110,6 +110,7 @@ impl Map {
     /// Returns the hash that replicas compare. Without uploads, it is the one that earlier releases compute.
     pub(super) fn digest(&self) -> u64 {
         let rest = self.halls.digest(xxh3_64(&self.encode_without_uploads()));
+        let rest = self.tills.digest(rest);
         self.uploads.0.values().fold(rest, |digest, stored| {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })

@@ -97,7 +97,7 @@ impl Admin {
     }
 
     /// Changes an upload or a profile, with an audit record that the organiser can read.
-    pub(crate) async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
+    pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
         self.must_have_reached(LEVEL)?;
         let changed = author::concerning(organiser, self.parts.cluster.change_map(change)).await;
         changed.map(drop).map_err(map_failed)

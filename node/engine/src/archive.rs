@@ -38,6 +38,8 @@ pub struct ArchiveNote {
     pub expiries: Expiries,
     pub vault: VaultNote,
     pub revenue_period_ms: RangeInclusive<u64>,
+    /// The times of the first and the last payment at a counter.
+    pub till_period_ms: Option<(u64, u64)>,
 }
 
 impl ArchiveNote {
@@ -67,6 +69,7 @@ impl Archive for DirectoryArchive {
     fn note(&self, sale: &Sale, now_ms: u64) -> Note {
         let figures = SaleSummary::of(sale, now_ms);
         let is_final = figures == SaleSummary::of(sale, now_ms + FOR_EVER_MS);
+        let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
         let noted = ArchiveNote {
             figures,
             test_mode: sale.rules().test_mode,
@@ -75,6 +78,7 @@ impl Archive for DirectoryArchive {
             expiries: Expiries::of(sale),
             vault: VaultNote::of(sale.vault()),
             revenue_period_ms: sale.revenue_period_ms(),
+            till_period_ms: till_times().min().zip(till_times().max()),
         };
         Note {
             content: Box::new(noted),

@@ -152,7 +152,7 @@ fn parameters(row: &Row, inputs: &mut SchemaGenerator) -> Vec<Value> {
             "event_id" | "node_id" | "group_id" | "index" | "place" | "sequence" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
-            "order_id" | "hold_id" | "debt_id" | "hall_id" => {
+            "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" => {
                 json!({ "type": "string", "format": "uuid" })
             }
             "report" => inputs.subschema_for::<onsale_api::reports::Report>().into(),

@@ -14,7 +14,7 @@ fn open(house: &House, path: &str, body: Value) -> Replied {
         .send_to(&house.local.nodes()[0].http_address)
 }
 
-fn accept(house: &House, made: &Replied) -> Replied {
+pub fn accept(house: &House, made: &Replied) -> Replied {
     assert_eq!(made.status, 200, "{}", made.text());
     let made = made.json();
     let token = made["link"].as_str().unwrap().rsplit('=').next();
@@ -25,7 +25,7 @@ fn accept(house: &House, made: &Replied) -> Replied {
     )
 }
 
-fn session(signed_in: &Replied) -> String {
+pub fn session(signed_in: &Replied) -> String {
     assert_eq!(signed_in.status, 200, "{}", signed_in.text());
     signed_in
         .header("set-cookie")

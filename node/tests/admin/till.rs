@@ -90,11 +90,20 @@ impl Staff {
     }
 }
 
+/// Invites a team member, and signs them in.
 fn staff(house: &House, role: &str, name: &str) -> Staff {
-    Staff::new(
-        house,
-        json!({ "role": role, "organiser": OURS, "holder": name }),
-    )
+    let email = format!("{name}@opera.example");
+    let member = json!({ "email": email, "name": name, "roles": [role], "organiser": OURS, "console_url": "https://opera.example" });
+    let invited = house.ask(
+        house.local.operator_key(),
+        "POST",
+        "/v1/team",
+        &member.to_string(),
+    );
+    Staff {
+        address: house.local.nodes()[0].http_address.clone(),
+        key: super::team::session(&super::team::accept(house, &invited)),
+    }
 }
 
 fn event(house: &House) -> u64 {

@@ -42,6 +42,8 @@ pub struct Case {
     pub imported: Option<Box<Posted>>,
     /// The payments at a counter, oldest first.
     pub till: Vec<TillEntry>,
+    /// What counters other than its partner's have taken for the order. An exchange inherits it.
+    pub taken_elsewhere: i64,
     /// The exchanges for tickets of other events.
     pub rebooked: Vec<super::Rebooked>,
 }
@@ -90,7 +92,7 @@ pub enum LeaseStage {
 }
 
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
-    added 1: money lineage invoices exchanges email_changes imported till rebooked);
+    added 1: money lineage invoices exchanges email_changes imported till taken_elsewhere rebooked);
 stored!(Fund: source amount);
 stored!(Source: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
 stored!(Lease: until_ms stage sold lost);

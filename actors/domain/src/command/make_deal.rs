@@ -242,8 +242,9 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let (contact, email_changes, referral) = heritage.unwrap_or_default();
         let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
+        let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.taken_elsewhere(old));
         self.change_case(order, |case| {
-            case.email_changes = email_changes;
+            (case.email_changes, case.taken_elsewhere) = (email_changes, taken_elsewhere);
             case.imported = is_imported.then(Box::default);
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)

@@ -1,7 +1,7 @@
 //! Writes and reads till entries. Their amounts are measured, not passed in, so they cannot differ from the ledger.
 
 use crate::after_sale::Creditor;
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::price::sum;
 use crate::rejection::Rejection;
@@ -100,14 +100,14 @@ impl Sale {
             );
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
+            self.change_case(order, |case| {
+                case.taken_elsewhere = case.taken_elsewhere.saturating_add(amount.max(0))
+            });
         }
     }
 
-    /// Returns the money that counters other than the partner's hold for its order.
-    pub(crate) fn at_other_counters(&self, order: OrderId, partner: PartnerId) -> i64 {
-        let others = self
-            .till_entries(order)
-            .filter(|it| counter_of(it.tender.seller) != counter_of(partner));
-        sum(others.map(|entry| entry.amount))
+    /// Returns `Case::taken_elsewhere`.
+    pub fn taken_elsewhere(&self, order: OrderId) -> i64 {
+        self.case(order).map_or(0, |case| case.taken_elsewhere)
     }
 }

@@ -80,6 +80,7 @@ pub async fn of_event(admin: &Admin, by: &Operator, event_id: u64) -> Answer<Eve
         list(sale, |order, partner| {
             let is_at_counter = counter_of(partner) == PartnerId(0)
                 || sale.is_imported(order)
+                || sale.taken_elsewhere(order) > 0
                 || sale.till_entries(order).next().is_some();
             partner == own || (is_at_counter && !is_confined && sale.lease(order).is_err())
         })
@@ -132,7 +133,7 @@ fn list(
 }
 
 fn refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
-    let method = match sale.till_entries(order).find(|entry| entry.amount > 0) {
+    let method = match sale.till_entries(order).rfind(|entry| entry.amount > 0) {
         Some(entry) => entry.tender.method.into(),
         None => PaymentMethod::of_reference(&String::from_utf8_lossy(
             sale.order(order)?.payment.as_bytes(),

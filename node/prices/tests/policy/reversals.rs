@@ -2,6 +2,7 @@
 
 mod debts;
 mod invoices;
+mod till;
 mod walk;
 
 use domain::after_sale::{Creditor, Deal};

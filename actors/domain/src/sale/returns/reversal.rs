@@ -272,9 +272,10 @@ impl Sale {
             self.repay(partner, fund);
         }
         // A shop that asks for a refund pays it as part of that call. Nothing does so at the in-house counter, or for
-        // money that another system collected.
+        // money that another system or counter collected.
         if partner == PartnerId(0)
             || self.is_imported(order)
+            || record.by_partner <= self.taken_elsewhere(order)
             || record.reason != ReversalReason::Requested
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);

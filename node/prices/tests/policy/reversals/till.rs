@@ -39,23 +39,41 @@ fn payout_happens_once_and_is_charged_to_the_partner_that_has_the_money() {
 }
 
 #[test]
-fn counter_owes_what_it_took_when_the_shop_asks_for_the_refund() {
-    let mut shop = Shop::new("");
-    let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.fresh()));
+fn counter_owes_what_it_took_when_the_shop_exchanges_and_refunds_the_order() {
+    let mut shop = Shop::new(
+        "returns = { refund_tiers = { before = 0, percent = 100 }, exchange = { before = 0 } }",
+    );
+    let (hold, old) = (shop.hold(0, 1, ""), OrderId(shop.fresh()));
     let (payment, tender) = (charge().reference, Tender::default());
     shop.serve(Service::SellAtCounter {
         hold,
-        order,
+        order: old,
         payment,
         contact: None,
+        voucher: None,
         tender,
     })
     .unwrap();
+    let order = shop
+        .deal(
+            Deal::Exchange {
+                old,
+                places: Vec::new(),
+            },
+            0,
+        )
+        .unwrap();
+    pay_if_due(&mut shop, order);
     shop.give_back(order, &[]).unwrap();
-    assert_eq!(pay_out(&mut shop, order, 11_000), Ok(()));
+    let refund = shop.sale.reversals(order)[0].by_partner;
+    assert_eq!(pay_out(&mut shop, order, refund), Ok(()));
     assert_eq!(
-        Vec::from_iter(shop.sale.till_entries(order).map(|it| it.amount)),
-        [11_000, -11_000]
+        Vec::from_iter(shop.sale.all_till_entries().map(|it| it.amount)),
+        [11_000, -refund]
     );
-    assert!(shares(&shop).is_empty());
+    assert!(
+        shares(&shop)
+            .iter()
+            .all(|(account, _)| *account != Account::Partner { partner: PARTNER })
+    );
 }
