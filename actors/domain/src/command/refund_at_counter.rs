@@ -95,14 +95,15 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Served {
         let leaving = self.check_counter_refund(ask.order, &ask.places, ask.terms, self.now_ms)?;
-        self.counter_quote(&leaving, 0).check(ask.difference)?;
+        let quote = self.counter_quote(&leaving, 0);
+        quote.check(ask.difference)?;
         let purpose = if ask.terms == RefundTerms::Void {
             Purpose::Void
         } else {
             Purpose::Refund
         };
         let is_free_void =
-            purpose == Purpose::Void && (leaving.refund() == 0 || ask.tender.defers_refund);
+            purpose == Purpose::Void && (quote.at_counter == 0 || ask.tender.defers_refund);
 
         let seats = self.with_reversal_note(ask.order, ask.note.as_ref(), |sale| {
             sale.at_till(&ask.tender, purpose, &[ask.order], |sale| {

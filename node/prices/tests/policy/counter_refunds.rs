@@ -60,6 +60,7 @@ fn sell(shop: &mut Shop, quantity: u16, is_complimentary: bool) -> OrderId {
         ..Tender::default()
     };
     shop.serve(Service::SellAtCounter {
+        voucher: None,
         hold,
         order,
         payment: charge().reference,
