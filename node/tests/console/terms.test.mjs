@@ -38,7 +38,7 @@ test("a series is priced in the forms, sells as the example says, and reports it
   await press(page, "Add a tier");
   await shows(page, /£130\.00.*£65\.00/);
   await inspect(page, "terms-refunds");
-  await page.getByLabel(/^Deadline before/).nth(1).fill("200");
+  await page.getByLabel(/^Time before/).nth(1).fill("200");
   await shows(page, /later get more back/);
   await formTab(page, "Tax and fees").click();
   await control(page, "How it is charged").selectOption("Added to the prices");
