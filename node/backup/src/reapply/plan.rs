@@ -310,3 +310,23 @@ fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)
     }
     postings
 }
+
+#[cfg(test)]
+mod tests {
+    use domain::check_in::Scan;
+
+    use super::*;
+
+    #[test]
+    fn scan_that_either_side_has_undone_stays_undone() {
+        let mut scanned = Record::default();
+        let ticket = scanned.stubs.entry(0).or_default();
+        ticket.scans.push(Scan::default());
+        let mut undone = scanned.clone();
+        undone.stubs.entry(0).or_default().undo((0, String::new()));
+        for [recorded, current] in [[&scanned, &undone], [&undone, &scanned]] {
+            let merged = merge_record([&Record::default(), recorded, current], false, false);
+            assert_eq!(merged.stubs, undone.stubs);
+        }
+    }
+}
