@@ -3,7 +3,7 @@
 //! The leader remembers a digest of each order, and finds changes by computing the digests again. No command has to
 //! report what it changed, and nothing is replicated: another leader does not know a phone's cursor, and sends everything.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -46,6 +46,8 @@ pub struct DoorUpdate {
     age_ms: u64,
     /// The offline bundle without its tickets. Delete any order whose number is above its `orders`.
     bundle: Kit,
+    /// The names of each ticket type by language. An empty language stands for all others.
+    type_names: BTreeMap<String, BTreeMap<String, String>>,
     /// Each replaces the order with the same number.
     orders: Vec<DoorOrder>,
 }
@@ -119,12 +121,21 @@ impl DoorLists {
         if orders.iter().any(DoorOrder::has_names) {
             admin.note_reading(event_id, Reading::Kit).await?;
         }
+        let type_names = admin.look(&replica, |sale, _| {
+            let prices = sale.price_list();
+            let types = prices.iter().flat_map(|(_, known)| &known.list.types);
+            let names =
+                types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
+            BTreeMap::from_iter(names)
+        });
+        let type_names = type_names.await?;
         let bundle = admin.empty_kit(&replica, &venue).await?;
         Ok(DoorUpdate {
             cursor,
             has_more: orders.len() < changed.len(),
             age_ms,
             bundle,
+            type_names,
             orders,
         })
     }
