@@ -1,5 +1,6 @@
 //! Carries an exchange for another event through its later steps, for the clerk's request or in place of a lost one.
 
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::sync::Arc;
 
 use domain::Sale;
@@ -11,6 +12,7 @@ use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_engine::archive::ArchiveNote;
+use onsale_engine::routing::Router;
 
 use crate::Admin;
 
@@ -68,14 +70,26 @@ impl Admin {
         let found = replica
             .read_or_note(look, |_: &ArchiveNote| Some(Vec::new()))
             .await;
+        // An old event that is unavailable is asked once, and does not hold up the others.
+        let mut failed = BTreeMap::new();
         for rebooking in found.map_err(|failure| self.read_failed(failure))? {
             let (old_event, order) = (rebooking.old_event.0, rebooking.trade_in.new_order);
+            let Entry::Vacant(failure) = failed.entry(old_event) else {
+                continue;
+            };
             // The tickets of a deleted event are gone, so the buyer keeps the new ones.
-            let is_deleted = self.entry(old_event).is_err();
-            let is_agreed =
-                is_deleted || self.decide_rebooking(old_event, rebooking.trade_in).await?;
-            self.finish_rebooking(event_id, order, is_agreed).await?;
+            let decided = if self.entry(old_event).is_err() {
+                Ok(true)
+            } else {
+                self.decide_rebooking(old_event, rebooking.trade_in).await
+            };
+            match decided {
+                Ok(is_agreed) => self.finish_rebooking(event_id, order, is_agreed).await?,
+                Err(refusal) => {
+                    failure.insert(refusal);
+                }
+            }
         }
-        Ok(())
+        failed.into_values().next().map_or(Ok(()), Err)
     }
 }

@@ -135,12 +135,12 @@ impl CounterExchange {
     }
 }
 
-/// Returns the new order's reference. Complimentary tickets keep theirs.
+/// Returns the new order's reference. Complimentary tickets and imported guests keep theirs.
 fn payment_reference(sale: &Sale, order: OrderId) -> PaymentReference {
     let kept = sale
         .order(order)
         .map(|old| old.payment)
-        .filter(|payment| payment.as_bytes() == b"complimentary");
+        .filter(|payment| matches!(payment.as_bytes(), b"complimentary" | b"guest list"));
     kept.unwrap_or_else(|| PaymentReference::new(b"exchange").unwrap_or_default())
 }
 

@@ -145,6 +145,13 @@ pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusa
         "PART_OF_SEASON" => {
             "one performance of a season ticket can be refunded or exchanged only with a manager's override"
         }
+        "PAYMENT_OPEN" => {
+            "an exchange for these tickets is still being completed. Try again in a minute"
+        }
+        "ANOTHER_CURRENCY" => {
+            "the other event has no prices in this order's currency. Refund the tickets and sell new ones"
+        }
+        "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones",
         "TICKET_USED" => {
             "a selected ticket is checked in. If that was a mistake, undo the scan first"
         }

@@ -1,8 +1,12 @@
 //! Voids, refunds and exchanges at the counter, through the HTTP API of one node. A ticket costs 30.00.
 
+use std::io::Write as _;
+use std::net::TcpStream;
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
 
-use crate::admin::ask::Asked;
+use crate::admin::ask::{Asked, until};
 use crate::admin::matrix::house::{House, OTHERS, OURS, id, id_text, moment, now_ms};
 
 const POLICY: &str = "[returns]\nrefund_tiers = [{ before = '1 h', percent = 50 }]\nexchange = { before = '1 h', fee = 2 }";
@@ -197,4 +201,101 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
             1
         );
     }
+}
+
+/// The exchanges that are ready when the node is killed.
+const EXCHANGES: u64 = 16;
+
+fn sold(house: &House, events: [u64; 2]) -> [u64; 2] {
+    events.map(|event| {
+        until("the event has a leader", || {
+            let summary = house.ask(
+                house.local.operator_key(),
+                "GET",
+                &format!("/v1/events/{event}"),
+                "",
+            );
+            summary.json()["seats"]["sold"].as_u64()
+        })
+    })
+}
+
+fn kill_and_restart(house: &mut House) {
+    house.local.kill(0);
+    house.local.restart(0).unwrap();
+    house.local.wait_ready(0, Duration::from_secs(60)).unwrap();
+}
+
+/// Starts exchanges that overlap, so that each is at another step, and kills the node. Returns the old and new event.
+fn interrupt_exchanges(house: &mut House) -> [u64; 2] {
+    let ([old, new], clerk) = (
+        [OURS; 2].map(|it| show(house, it)),
+        staff(house, "box-office"),
+    );
+    let requests = Vec::from_iter((0..EXCHANGES).map(|_| {
+        let cart =
+            json!({ "event_id": new, "hold_id": clerk.hold(new, 1)["hold_id"], "total": 3_000 });
+        (
+            format!("{}/exchange", clerk.sell(old, 1)),
+            json!({ "other_event": cart, "method": "cash" }).to_string(),
+        )
+    }));
+    let started = Instant::now();
+    assert_eq!(
+        house
+            .ask(&clerk.key, "POST", &requests[0].0, &requests[0].1)
+            .status,
+        200
+    );
+    let (pause, address) = (started.elapsed() / 8, &house.local.nodes()[0].http_address);
+    let _unanswered = Vec::from_iter(requests[1..].iter().map(|(path, body)| {
+        let (key, length) = (&clerk.key, body.len());
+        let head =
+            format!("host: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {length}");
+        let mut stream = TcpStream::connect(address).unwrap();
+        stream
+            .write_all(format!("POST {path} HTTP/1.1\r\n{head}\r\n\r\n{body}").as_bytes())
+            .unwrap();
+        std::thread::sleep(pause);
+        stream
+    }));
+    kill_and_restart(house);
+    [old, new]
+}
+
+#[test]
+fn node_finishes_date_exchanges_that_a_crash_interrupted() {
+    let mut house = House::start_with(|config| config.privacy.retention_every_s = 86_400);
+    let tickets = |house: &House, events| sold(house, events).iter().sum::<u64>();
+    let interrupted = (0..30).find_map(|_| {
+        let events = interrupt_exchanges(&mut house);
+        assert!(tickets(&house, events) >= EXCHANGES, "a buyer has no seat");
+        (tickets(&house, events) > EXCHANGES).then_some(events)
+    });
+    let events = interrupted.expect("no crash left a buyer with both seats");
+    let [_, moved] = sold(&house, events);
+
+    house
+        .local
+        .reconfigure(0, |config| config.privacy.retention_every_s = 1)
+        .unwrap();
+    kill_and_restart(&mut house);
+    until("the old tickets are taken back", || {
+        (sold(&house, events) == [EXCHANGES - moved, moved]).then_some(())
+    });
+    let totals = events.map(|event| {
+        house.done("GET", &format!("/v1/events/{event}/takings"), "")["totals"].take()
+    });
+    let net = |method: &str| -> i64 {
+        let rows = totals
+            .iter()
+            .flat_map(|rows| rows.as_array().unwrap())
+            .filter(|row| row["method"] == method);
+        rows.map(|row| row["taken"].as_i64().unwrap() - row["paid_out"].as_i64().unwrap())
+            .sum()
+    };
+    assert_eq!(
+        [net("cash"), net("other")],
+        [(EXCHANGES * 3_000 + moved * 200) as i64, 0]
+    );
 }

@@ -100,3 +100,49 @@ test("a refusal is explained in Chinese, and an abandoned exchange releases its 
   await page.keyboard.press("Escape");
   await until("the seat is released", async () => (await seats(saturday)).held === 0);
 });
+
+async function openImported(page, id, query, file) {
+  await rig.node.call("POST", `/v1/events/${id}/imports?${query}`, file);
+  const { order_id } = await until("the order is listed", async () => (await rig.node.call("GET", `/v1/orders?event=${id}`)).orders[0]);
+  await go(page, `#/events/${id}/orders/${order_id}`);
+}
+
+async function chooseDate(page, id) {
+  await press(page, "Exchange");
+  await page.getByText("Select 1 more seat.").waitFor();
+  const map = await page.getByRole("button", { name: "Best available" }).elementHandle();
+  await page.getByRole("dialog").getByLabel("Performance").selectOption(String(id));
+  await map.waitForElementState("hidden");
+  await press(page, "Best available");
+}
+
+test("an imported guest moves to another date for free", async (t) => {
+  const [page, friday, saturday] = [await clerk(t), await show("Faust", 30), await show("Faust", 31)];
+  await openImported(page, friday, "kind=guests", "Name\nAda Example\n");
+  await chooseDate(page, saturday);
+  await press(page, "Exchange 1 ticket");
+  await page.getByText("Tickets exchanged").waitFor();
+  assert.deepEqual([(await seats(friday)).sold, (await seats(saturday)).sold], [0, 1]);
+});
+
+test("one date of an imported season ticket moves only with an override", async (t) => {
+  const [page, dates] = [await tab(t, { key: await rig.node.organiser("Opera") }), [await show("Ring", 30), await show("Ring", 31), await show("Ring", 32)]];
+  for (const id of dates.slice(0, 2)) await rig.node.call("PATCH", `/v1/events/${id}`, { season: "Ring" });
+  await openImported(page, dates[0], "kind=season-tickets", "Order,Section,Row,Seat,Price\nS1,Stalls,C,1,140\n");
+  await chooseDate(page, dates[2]);
+  await page.getByText("only with a manager's override").waitFor();
+  await page.getByLabel("Override the policy").check();
+  await page.getByRole("dialog").getByLabel("Reason").fill("Away that week");
+  await press(page, "Exchange 1 ticket · take €10.00");
+  await page.getByText("Take €10.00 from the buyer (Cash).").waitFor();
+  assert.deepEqual((await Promise.all(dates.map(seats))).map(({ sold }) => sold), [0, 1, 1]);
+});
+
+test("a performance in another currency is refused before any amount is shown", async (t) => {
+  const [page, home, abroad] = [await clerk(t), await show("Lulu", 30), await show("Lulu", 31)];
+  await rig.node.call("PUT", `/v1/events/${abroad}/prices`, PRICES.replace("EUR", "USD"));
+  await openOrder(page, home, 1);
+  await press(page, "Exchange");
+  await page.getByRole("dialog").getByLabel("Performance").selectOption(String(abroad));
+  await page.getByText("not sold in the order's currency").waitFor();
+});

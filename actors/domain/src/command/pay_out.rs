@@ -10,6 +10,7 @@ use crate::till::{Purpose, Tender};
 impl Sale {
     pub(super) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> Served {
         self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
+        self.check_credited(order)?;
         let owed = self.debt(Creditor::Buyer { order });
         if amount != owed || owed == 0 {
             return Err(Rejection::AmountNotAllowed {

@@ -66,6 +66,15 @@ impl Sale {
             .copied()
     }
 
+    /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
+    pub(crate) fn check_credited(&self, order: OrderId) -> Result<(), Rejection> {
+        let under_way = &self.desk().rebookings;
+        if under_way.iter().any(|it| it.trade_in.new_order == order) {
+            return Err(Rejection::PaymentOpen);
+        }
+        Ok(())
+    }
+
     pub(super) fn rebook(
         &mut self,
         partner: PartnerId,

@@ -17,6 +17,7 @@ impl Sale {
     pub fn refundable(&self, order: OrderId) -> Result<i64, Rejection> {
         self.orders.bill(order).ok_or(Rejection::UnknownOrder)?;
         self.check_unleased(order)?;
+        self.check_credited(order)?;
         let money = self.money_of(order);
         let earlier = money
             .reversals

@@ -18,6 +18,7 @@ impl Sale {
         order: OrderId,
         places: &[u16],
     ) -> Result<Leaving, Rejection> {
+        self.check_credited(order)?;
         let leaving = self.check_take_back(order, places)?;
         if self.level >= 3 && self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);

@@ -13,6 +13,7 @@ impl Sale {
         places: &[u16],
         changes: &mut Vec<Change>,
     ) -> Served {
+        self.check_credited(order)?;
         let mut leaving = self.check_take_back(order, places)?;
         (leaving.for_tickets, leaving.for_fees, leaving.premium) = (0, 0, 0);
         (leaving.released, leaving.of_kept) = (0, 0);

@@ -183,6 +183,7 @@ impl Sale {
     /// Refuses tickets that are not the buyer's to part with: used, disputed, or at a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
         self.check_unleased(order)?;
+        self.check_credited(order)?;
         if self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }

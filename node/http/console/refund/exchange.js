@@ -28,7 +28,7 @@ export async function exchange(view) {
   const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [event_id, dated(name, starts_at_local)]);
   const settlement = new Settlement(view, `${path}/exchange`, "primary");
   const update = () => change(() => {});
-  const [choice, reason, hall] = [ticketChoice(view, update), reasonField("", false), h("div", { class: "stack" })];
+  const [choice, reason, hall, names] = [ticketChoice(view, update), reasonField("", false), h("div", { class: "stack" }), h("div")];
   const performance = select({ onchange: () => change(openHall) }, [[page.event.event_id, t("exchange.same")], ...others]);
   const override = h("input", { type: "checkbox", onchange: update });
   const code = h("input", { autocomplete: "off", onchange: update });
@@ -37,7 +37,7 @@ export async function exchange(view) {
   let seats;
   let [turn, waiting, leaving, isOver] = [Promise.resolve(), 0, new AbortController(), false];
   const label = () => t("exchange.confirm", { count: choice.places().length });
-  const complimentary = order.payment_reference === "complimentary" && order.total === 0;
+  const complimentary = ["complimentary", "guest list"].includes(order.payment_reference) && order.total === 0;
 
   async function leaveHall() {
     leaving.abort();
@@ -48,12 +48,14 @@ export async function exchange(view) {
   async function openHall() {
     await leaveHall();
     fill(hall);
+    fill(names);
     leaving = new AbortController();
     const [eventId, signal] = [Number(performance.value), AbortSignal.any([leaving.signal, page.signal])];
     codeField.hidden = eventId === page.event.event_id || complimentary;
     const options = () => ({ complimentary, codes: codeField.hidden ? [] : code.value.split(/[\s,]+/).filter(Boolean) });
-    seats = await newSeats(page, eventId, signal, choice.tickets, change, options);
+    seats = await newSeats(view, eventId, signal, choice.tickets, change, options);
     fill(hall, seats.element);
+    fill(names, seats.names);
   }
 
   /** @param {import("./new-seats.js").NewSeats} target */
@@ -94,7 +96,7 @@ export async function exchange(view) {
   settlement.onrefused = update;
   dialog(t("exchange.title"), (close) => fill(whole, h("div", { class: "wide split refund-exchange" },
     h("div", { class: "stack" }, choice.element, others.length > 0 && field(t("exchange.performance"), performance), hall),
-    form([codeField, page.may("money:refund") && h("label", { class: "check" }, override, t("exchange.override")), settlement.element, reason],
+    form([names, codeField, page.may("money:refund") && h("label", { class: "check" }, override, t("exchange.override")), settlement.element, reason],
       [settlement.confirm, button(t("cancel"), close)], async (given, key) => showResult(await settlement.send(given.reason, key))))));
   whole.closest("dialog")?.addEventListener("close", () => {
     isOver = true;

@@ -11,18 +11,19 @@ import { seatName, t } from "../text.js";
 /** @typedef {Awaited<ReturnType<typeof newSeats>>} NewSeats */
 
 /**
- * @param {Page} page @param {number} eventId @param {AbortSignal} signal
+ * @param {OrderView} view @param {number} eventId @param {AbortSignal} signal
  * @param {() => Api["CaseTicket"][]} tickets The old tickets.
  * @param {(edit: () => unknown) => unknown} change Runs one edit at a time.
  * @param {() => object} options More fields of the cart.
  */
-export async function newSeats(page, eventId, signal, tickets, change, options) {
+export async function newSeats({ page, tariff: { currency } }, eventId, signal, tickets, change, options) {
   const path = `/v1/events/${eventId}`;
   /** @type {[Api["Tariff"], import("../seat-map.js").SeatMap]} */
   const [tariff, map] = await Promise.all([get(`${path}/tariff`, signal), seatMap({ ...page, path, signal }, pick)]);
+  if (tariff.currency !== currency) throw new Error(t("exchange.currency"));
   const { hall, painter, reasons } = map;
   const [colouring, meaning] = byPrice(hall, tariff);
-  const names = h("ul", { class: "refund-seats", "aria-label": t("exchange.new") });
+  const names = h("fieldset");
   /** @type {Place[]} */
   let places = [];
   /** @type {Api["Cart"] | null} */
@@ -77,7 +78,8 @@ export async function newSeats(page, eventId, signal, tickets, change, options) 
     places = places.slice(Math.max(0, places.length - tickets().length));
     painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
     painter.repaint();
-    fill(names, places.map(({ name }) => h("li", {}, name))).hidden = !places.length;
+    const list = h("ul", { class: "refund-seats" }, places.map(({ name }) => h("li", {}, name)));
+    fill(names, h("legend", {}, t("exchange.new")), list).hidden = !places.length;
     return places.map(({ section, seat }) => ({ section, seat }));
   }
 
@@ -90,6 +92,6 @@ export async function newSeats(page, eventId, signal, tickets, change, options) 
   painter.colouring = colouring;
   addEventListener("pagehide", release, { signal });
   follow(signal, [`seats:${eventId}`], map.readers);
-  const element = [tools, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element, names];
-  return { eventId, element, selection, holdSelection, release };
+  const element = [tools, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element];
+  return { eventId, element, names, selection, holdSelection, release };
 }

@@ -342,3 +342,35 @@ fn second_exchange_of_the_same_ticket_is_undone() {
     );
     assert!(third.sale.books().balances().all(|leg| leg.amount == 0));
 }
+
+#[test]
+fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
+    let (mut old, mut new) = (open(), open());
+    let order = sell(&mut old, 1, false);
+    let trade_in = begin(&old, order, &mut new, (0, 10_300));
+    let order = trade_in.new_order;
+    let refusals = [
+        refund(&mut new, order, &[], RefundTerms::Policy, 5_000).err(),
+        refund(&mut new, order, &[], RefundTerms::Full, 10_300).err(),
+        exchange(&mut new, order, 0, false, 200).err(),
+        exchange(&mut new, order, 0, true, 0).err(),
+    ];
+    assert_eq!(refusals, [Some(Rejection::PaymentOpen); 4]);
+    assert!(finish(&mut old, &mut new, &trade_in));
+    refund(&mut new, order, &[], RefundTerms::Full, 10_300).unwrap();
+}
+
+#[test]
+fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
+    let mut shop = Shop::at_level(
+        3,
+        PRICES,
+        "returns = { refund_tiers.before = 0, booking_fees_too = true }",
+    );
+    let online = shop.buy(1, "");
+    let first = exchange(&mut shop, online, 1, true, 10_000).unwrap();
+    let second = exchange(&mut shop, first, 1, true, 0).unwrap();
+    shop.give_back(second, &[]).unwrap();
+    let cash = shop.sale.debt(Creditor::Buyer { order: second });
+    assert_eq!((cash, shop.owed(online)), (10_000, 10_300));
+}
