@@ -89,6 +89,7 @@ test("a manager's reservation survives a lost answer, and a clerk changes and se
     await go(manager, `#/events/${id}/sell?best=3`);
     await press(manager, "Reserve");
     await manager.getByRole("dialog").getByLabel("Name").fill(name);
+    await manager.getByRole("dialog").getByLabel("Phone").fill("+442079460000");
     if (name === "Bob") await inspect(manager, "counter-reserve");
     await manager.route("**/reservation", async (route) => (await route.fetch(), route.abort()), { times: 1 });
     await press(manager, "Reserve 3 tickets");
@@ -106,7 +107,11 @@ test("a manager's reservation survives a lost answer, and a clerk changes and se
   await press(page, /^移除 /);
   await page.getByRole("button", { name: /^售出 2 张/ }).waitFor();
   await inspect(page, "counter-collect-zh");
-  await press(page, /^售出 2 张/);
+  await page.locator("summary", { hasText: zh["sell.more"] }).click();
+  await page.locator("[type=email]").fill("zoe@example.org");
+  const [answer] = await Promise.all([page.waitForResponse("**/counter/orders"), press(page, /^售出 2 张/)]);
+  const order = await rig.node.call("GET", `/v1/events/${id}/orders/${(await answer.json()).order_id}`);
+  assert.deepEqual([order.contact.mail, order.contact.phone], ["zoe@example.org", "+442079460000"]);
   await press(page, zh["sell.next"]);
   const { rows } = await rig.node.call("GET", `/v1/reports/orders?event=${id}`);
   assert.deepEqual([rows.map((row) => row[2]), (await seats(id)).held], [["Zoë <b>Müller</b>"], 3]);
@@ -115,4 +120,13 @@ test("a manager's reservation survives a lost answer, and a clerk changes and se
   await press(page.getByRole("dialog"), zh["reserve.cancel"]);
   await page.getByText(zh["reserve.none"]).waitFor();
   assert.equal((await seats(id)).held, 0);
+});
+
+test("the change stays in view on a laptop when the cart is long", async (t) => {
+  const [page, id] = [await clerk(t, { viewport: { width: 1366, height: 650 } }), await rig.node.theatre("Macbeth")];
+  await go(page, `#/events/${id}/sell`);
+  await page.keyboard.type("6500");
+  const button = await page.getByRole("button", { name: /^Sell 6 tickets/ }).boundingBox();
+  const change = await page.locator(".sell-change").boundingBox();
+  assert.ok(change.y > 0 && change.y + change.height <= button.y && button.y + button.height <= 650, JSON.stringify({ change, button }));
 });

@@ -65,6 +65,8 @@ pub struct CounterOrder {
     /// The email address that receives the tickets, if the event policy enables email.
     #[serde(default, alias = "email")]
     mail: String,
+    #[serde(default)]
+    phone: String,
     /// The seller's customer number for the buyer, used to export and erase personal data.
     #[serde(default)]
     subject: String,
@@ -201,27 +203,32 @@ impl CounterOrder {
             subject: personal("subject", &self.subject)?,
             name: personal("name", &self.name)?,
             mail,
+            phone: phone(&self.phone)?,
             ..Person::default()
         };
         Ok((HoldId(id("hold_id", &self.hold_id)?), payment, contact))
     }
 }
 
+fn phone(typed: &str) -> Result<String, Problem> {
+    let phone = personal("phone", typed)?;
+    if !phone.is_empty()
+        && let Err(why) = units::phone::read(&phone)
+    {
+        return Err(Problem::bad_request(format!(
+            "phone: must be a phone number such as +44 7700 900123, but {why}"
+        )));
+    }
+    Ok(phone)
+}
+
 impl Reserve {
     pub fn person(&self) -> Result<Person, Problem> {
         text("name", self.name.trim(), true)?;
-        let phone = personal("phone", &self.phone)?;
-        if !phone.is_empty()
-            && let Err(why) = units::phone::read(&phone)
-        {
-            return Err(Problem::bad_request(format!(
-                "phone: must be a phone number such as +44 7700 900123, but {why}"
-            )));
-        }
         Ok(Person {
             name: personal("name", &self.name)?,
             mail: email(&self.email)?,
-            phone,
+            phone: phone(&self.phone)?,
             ..Person::default()
         })
     }

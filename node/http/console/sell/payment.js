@@ -76,8 +76,8 @@ export function payment(page, tariff, cart, ondone) {
     if (tendered !== undefined && !(tendered >= (total ?? 0))) throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
     const spent = balance && held.price?.total ? voucher.value.trim() : undefined;
     const payment_reference = cart.contents.complimentary ? "complimentary" : spent && !total ? "voucher" : method.value;
-    // A reservation passes its own contact on, which also has the phone number.
-    const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value };
+    // An unchanged reservation passes its own contact on.
+    const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value, phone: filledFor?.phone };
     ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer } }));
   }
 
@@ -111,6 +111,8 @@ export function payment(page, tariff, cart, ondone) {
     if (!held) fill(confirm, t("page.sell"));
     else if (complimentary) fill(confirm, t("sell.comp.confirm", { count }));
     else fill(confirm, t("sell.confirm", { count }), price && ` · ${money(total, price)}`);
+    // The cart's lines arrive after the focus, and push the field down.
+    [cash, name].find((one) => one === document.activeElement)?.scrollIntoView({ block: "nearest" });
   }
 
   /** Moves to where the clerk types next. It works before the seats are held, so that no key is lost. */
