@@ -16,7 +16,7 @@ pub(crate) const SELLER: (PartnerId, ChannelId) = (domain::till::HOUSE_BOX_OFFIC
 pub(crate) fn partner() -> Partner {
     Partner {
         id: SELLER.0.0,
-        name: "Box office".into(),
+        name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(),
         channel: SELLER.1.0,
     }
 }

@@ -6,12 +6,16 @@ use std::ops::Range;
 use domain::after_sale::Creditor;
 use domain::ids::OrderId;
 use domain::ledger::{Account, Cause, Ledger, Leg, Posting};
+use domain::till::{HOUSE_BOX_OFFICE, counter_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::text::id_text;
 use crate::timestamp;
+
+/// The name of `HOUSE_BOX_OFFICE`. A partner with that ID and another name is older, and is an ordinary partner.
+pub const HOUSE_BOX_OFFICE_NAME: &str = "Box office";
 
 /// Why a buyer is owed money: a refund that the seller must pay, a voucher of a cancelled event, or a resale profit.
 #[derive(
@@ -180,6 +184,10 @@ pub fn full_settlement(
     period_ms: Range<u64>,
     partners: &BTreeMap<u32, String>,
 ) -> Value {
+    // The organiser also holds the cash of its clerks, so both are settled as one account.
+    let has_clerks = partners
+        .get(&HOUSE_BOX_OFFICE.0)
+        .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
     let mut owed: BTreeMap<_, [i64; 4]> = BTreeMap::new();
     for posting in books
         .postings()
@@ -192,7 +200,13 @@ pub fn full_settlement(
             _ => 1,
         };
         for leg in &posting.legs {
-            let key = (leg.currency, !is_party(leg.account), leg.account);
+            let account = match leg.account {
+                Account::Partner { partner } if has_clerks => Account::Partner {
+                    partner: counter_of(partner),
+                },
+                other => other,
+            };
+            let key = (leg.currency, !is_party(account), account);
             let sum = &mut owed.entry(key).or_default()[column];
             *sum = sum.wrapping_sub(leg.amount);
         }
