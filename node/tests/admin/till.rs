@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::admin::ask::{self, Asked, Replied, until};
+use crate::admin::ask::{Asked, Replied, until};
 use crate::admin::matrix::house::{House, OTHERS, OURS, best, fresh, id, id_text};
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = '20.50', Middle = '20.50', Back = '20.50' }";
@@ -50,7 +50,7 @@ impl Staff {
     #[track_caller]
     fn done(&self, method: &'static str, path: &str, body: &str) -> Value {
         let answer = self.ask(method, path, body, &id());
-        assert_eq!(answer.status, 200, "{path}: {}", answer.text());
+        assert!(answer.status < 300, "{path}: {}", answer.text());
         answer.json()
     }
 
@@ -251,31 +251,80 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
 }
 
 #[test]
-fn every_node_reports_the_takings_of_events_that_it_lacks() {
-    let created = ask::post(
-        "/v1/events?name=Tosca&test_mode=true&dedupe=true&organiser=Tills",
-        super::HALL,
-    )
-    .send(0);
-    let event = created.json()["event_id"].as_u64().unwrap();
-    let key = ask::post("/v1/keys", r#"{"role": "organiser", "organiser": "Tills"}"#)
-        .send(0)
-        .json();
-    let nodes = super::CLUSTER.nodes().iter();
-    let nodes = Vec::from_iter(nodes.map(|node| Staff {
+fn clerks_cash_is_owed_and_settled_like_the_organisers() {
+    let house = House::start();
+    let (ann, manager, event) = (
+        staff(&house, "box-office", "Ann"),
+        staff(&house, "organiser", "Max"),
+        event(&house),
+    );
+    let path = |tail: &str| format!("/v1/events/{event}/{tail}");
+    ann.sell(event, "cash", "");
+    manager.sell(event, "cash", "");
+    let payout = || {
+        let settlement = manager.get(&path("ledger/settlement"));
+        ["owed", "counter_cash", "net"].map(|field| settlement["payouts"][0][field].clone())
+    };
+    assert_eq!(payout(), [4_100, 4_100, 0]);
+    let kept = json!({ "kind": "counter_cash_kept", "amount": "41", "reference": "May" });
+    house.done("POST", &path("ledger/transfers"), &kept.to_string());
+    assert_eq!(payout(), [0, 0, 0]);
+
+    // After a refund, the cancellation is not a void, so no till pays it.
+    let order = ann.sell(event, "cash", "");
+    manager.post(
+        &format!("{order}/goodwill"),
+        json!({ "amount": "1", "reason": "late start" }),
+    );
+    ann.post(&format!("{order}/cancel"), json!({}));
+    assert_eq!(ann.get("/v1/refunds-owed")["events"][0]["total"], 2_050);
+}
+
+#[test]
+fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
+    let mut base = onsale::config::Config::default();
+    base.cluster.replicas = 1;
+    let mut local = super::start(3, base);
+    let nodes = Vec::from_iter(local.nodes().iter().map(|node| Staff {
         address: node.http_address.clone(),
-        key: text(&key["key"]),
+        key: local.operator_key().to_owned(),
     }));
-    let till = nodes[0].open(opening());
-    for node in &nodes {
-        until("the node knows the till", || {
-            (node.ask("GET", &till, "", &id()).status == 200).then_some(())
+    let clerk = &nodes[0];
+    let till = clerk.open(opening());
+    let (event, carrier) = until("another node carries an event", || {
+        let created = clerk.done(
+            "POST",
+            "/v1/events?name=Tosca&test_mode=true&dedupe=true",
+            super::HALL,
+        );
+        let event = created["event_id"].as_u64()?;
+        let carrier =
+            local.index_of(clerk.get(&format!("/v1/events/{event}"))["leader"].as_u64()?)?;
+        (carrier != 0).then_some((event, carrier))
+    });
+    clerk.done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
+    clerk.done("POST", &format!("/v1/events/{event}/open"), "");
+    clerk.sell(event, "cash", "");
+    let counts_the_sale = |node: &Staff| {
+        until("the report has the sale", || {
+            (node.ask("GET", &till, "", &id()).json()["expected"] == 12_050).then_some(())
         });
+    };
+    nodes.iter().for_each(counts_the_sale);
+
+    local.kill(carrier);
+    for path in [&till, "/v1/takings", "/v1/refunds-owed"] {
+        assert_eq!(clerk.get(path)["unavailable"][0]["event_id"], event);
     }
-    nodes[0].done("PUT", &format!("/v1/events/{event}/prices"), PRICES);
-    nodes[0].done("POST", &format!("/v1/events/{event}/open"), "");
-    nodes[1].sell(event, "cash", "");
-    for node in &nodes {
-        assert_eq!(node.get(&till)["expected"], 12_050);
-    }
+    let (close, call) = (format!("{till}/close"), id());
+    assert_eq!(
+        clerk.refusal(&close, json!({ "counted": 12_050 })),
+        "CONFLICT"
+    );
+    let anyway = json!({ "counted": 12_050, "allow_incomplete": true }).to_string();
+    until("the till is closed", || {
+        (clerk.ask("POST", &close, &anyway, &call).status == 200).then_some(())
+    });
+    local.restart(carrier).unwrap();
+    counts_the_sale(clerk);
 }

@@ -1,4 +1,4 @@
-//! Reads all of a caller's events, each at its leader. The result is never partial, and archived events stay archived.
+//! Reads all of a caller's events, each at its leader. Archived events stay archived.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use domain::Sale;
 use futures::future::{BoxFuture, join_all};
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, Operator, Refusal};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_engine::archive::ArchiveNote;
 use onsale_engine::forward::Forward;
 use schemars::JsonSchema;
@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 const AT_ONCE: usize = 16;
-const REMOTE_TIMEOUT: Duration = Duration::from_secs(20);
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A caller, and the means to ask other nodes in their name.
 pub struct Caller {
@@ -55,23 +55,28 @@ impl TillEvent {
 
 impl Caller {
     /// Calls `local` for each event. Where another node leads it, that node gets the request `route` under the event.
+    /// Returns the answers, and the events that are unavailable.
     pub(super) async fn each<'a, T: DeserializeOwned>(
         &self,
         events: &[SaleEntry],
         route: &str,
         local: impl Fn(u64) -> BoxFuture<'a, Answer<T>>,
-    ) -> Result<Vec<T>, Problem> {
-        let mut all = Vec::new();
+    ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
+        let (mut all, mut unavailable) = (Vec::new(), Vec::new());
         for some in events.chunks(AT_ONCE) {
             let mut reads = Vec::new();
             for event in some {
                 reads.push(self.one(event, route, local(event.sale_id)));
             }
-            for read in join_all(reads).await {
-                all.push(read?);
+            let reads = join_all(reads).await;
+            for (event, read) in some.iter().zip(reads) {
+                match read? {
+                    Some(found) => all.push(found),
+                    None => unavailable.push(TillEvent::of(&self.admin, event.sale_id)?),
+                }
             }
         }
-        Ok(all)
+        Ok((all, unavailable))
     }
 
     async fn one<T: DeserializeOwned>(
@@ -79,27 +84,18 @@ impl Caller {
         event: &SaleEntry,
         route: &str,
         local: BoxFuture<'_, Answer<T>>,
-    ) -> Result<T, Problem> {
-        let mut problem = match local.await {
-            Ok(found) => return Ok(found),
-            Err(Refusal::Problem(problem)) => problem,
-            Err(Refusal::Elsewhere { node, address }) => {
-                let path = format!("/v1/events/{}/{route}", event.sale_id);
-                if let Some(found) = self
-                    .forward
-                    .ask(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
-                    .await
-                {
-                    return Ok(found);
-                }
-                Problem::new(
-                    Reason::NodeUnreachable,
-                    format!("node {node} did not answer. Try again shortly"),
-                )
-            }
+    ) -> Result<Option<T>, Problem> {
+        let address = match local.await {
+            Ok(found) => return Ok(Some(found)),
+            Err(Refusal::Problem(problem)) if problem.status >= 500 => return Ok(None),
+            Err(Refusal::Problem(problem)) => return Err(problem.with("event_id", event.sale_id)),
+            Err(Refusal::Elsewhere { address, .. }) => address,
         };
-        problem.detail = format!("cannot report on {:?}: {}", event.name, problem.detail);
-        Err(problem.with("event_id", event.sale_id))
+        let path = format!("/v1/events/{}/{route}", event.sale_id);
+        Ok(self
+            .forward
+            .ask(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
+            .await)
     }
 }
 

@@ -28,6 +28,8 @@ const LISTED_MAX: usize = 1_000;
 pub struct RefundsOwed {
     /// The events that owe refunds.
     events: Vec<EventRefundsOwed>,
+    /// The events that could not be read. Their refunds are missing.
+    unavailable: Vec<TillEvent>,
 }
 
 /// Amounts are in minor units.
@@ -64,13 +66,16 @@ pub struct PayOutRefund {
 pub async fn of_all(caller: &Caller) -> Answer<RefundsOwed> {
     let (admin, by) = (&*caller.admin, &caller.by);
     let events = admin.events_known_to(by);
-    let mut events = caller
+    let (mut events, unavailable) = caller
         .each(&events, "refunds-owed", move |id| {
             of_event(admin, by, id).boxed()
         })
         .await?;
     events.retain(|event| event.count > 0);
-    Ok(RefundsOwed { events })
+    Ok(RefundsOwed {
+        events,
+        unavailable,
+    })
 }
 
 pub async fn of_event(admin: &Admin, by: &Operator, event_id: u64) -> Answer<EventRefundsOwed> {

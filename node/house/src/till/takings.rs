@@ -43,6 +43,8 @@ pub struct TakingsQuery {
 pub struct Takings {
     /// The events that have payments.
     pub events: Vec<EventTakings>,
+    /// The events that could not be read. Their payments are missing.
+    pub unavailable: Vec<TillEvent>,
 }
 
 /// Amounts are in minor units.
@@ -123,13 +125,16 @@ pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
         "takings?{}",
         serde_urlencoded::to_string(query).expect("has only strings")
     );
-    let mut events = caller
+    let (mut events, unavailable) = caller
         .each(&events, &route, move |id| {
             of_event(admin, by, id, query).boxed()
         })
         .await?;
     events.retain(|event| !event.totals.is_empty());
-    Ok(Takings { events })
+    Ok(Takings {
+        events,
+        unavailable,
+    })
 }
 
 pub async fn of_event(

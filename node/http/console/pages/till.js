@@ -11,7 +11,7 @@ import { money, ownZone, t, time } from "../text.js";
 import { line } from "../tickets.js";
 import { closeTill, differenceBadge, moveCash, openTill } from "../till/dialogs.js";
 import { owedPanel } from "../till/owed.js";
-import { takingsLines, takingsPanels } from "../till/takings.js";
+import { incomplete, takingsLines, takingsPanels } from "../till/takings.js";
 import { joinButton } from "../till/widgets.js";
 import { filterForm } from "./catalogue.js";
 
@@ -22,7 +22,7 @@ const signed = ({ at, clerk }) => `${time(at, ownZone, "start")} · ${clerk}`;
 const practiceBadge = ({ test_mode }) => test_mode && [" ", badge(t("event.test"), "warn")];
 
 /** Adds up the cash in the drawer. @param {Api["TillReport"]} report */
-function drawer({ session, cash_taken, cash_paid_out, expected }) {
+function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
   const { opening, movements, closing, difference } = session;
   const late = closing ? expected - closing.amount + Number(difference) : 0;
   /** @param {string} name @param {number} amount @param {string} [look] */
@@ -35,7 +35,8 @@ function drawer({ session, cash_taken, cash_paid_out, expected }) {
       row(t("till.expected"), expected - late, "sum"),
       closing && [row(t("till.counted"), closing.amount), line(t("till.difference"), differenceBadge(Number(difference), session))]),
     closing?.note && h("p", {}, closing.note),
-    late !== 0 && callout("warn", t("till.late", { amount: money(late, session) })),
+    incomplete(unavailable) || (late !== 0 && callout("warn", h("p", {}, t("till.late", { amount: money(late, session) })),
+      line(t("till.difference.now"), differenceBadge(Number(difference) - late, session)))),
   ];
 }
 
@@ -76,11 +77,12 @@ function overview(page, { current, open }) {
 async function period({ params, signal, may }) {
   const [from, until] = [params.from || today(), params.until || today()].sort();
   /** @type {Api["Takings"]} */
-  const { events } = await get(withQuery("/v1/takings", { from, until: addDays(until, 1) }), signal);
+  const { events, unavailable } = await get(withQuery("/v1/takings", { from, until: addDays(until, 1) }), signal);
   const day = { type: "date", max: "9998-12-31" };
   return [
     filterForm("#/till/takings", h("div", { class: "fields" }, input(t("from"), "from", { ...day, value: from }), input(t("until"), "until", { ...day, value: until })),
       bar(submit(t("till.show"), ""))),
+    incomplete(unavailable),
     takingsPanels(events, t(may("money:read") ? "till.takings" : "till.takings.own")),
   ];
 }

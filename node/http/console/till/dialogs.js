@@ -7,6 +7,7 @@ import { check, field, fill, h, input, quiet, select } from "../dom.js";
 import { money, t } from "../text.js";
 import { line } from "../tickets.js";
 import { minorUnits } from "./amount.js";
+import { incomplete } from "./takings.js";
 
 /** @typedef {{currency: string, decimals: number}} Currency */
 
@@ -60,7 +61,8 @@ export const moveCash = (page, session) => ask(t("till.move"), [
 /** @param {Page} page @param {Api["TillSession"]} session */
 export async function closeTill(page, session) {
   const [path, href] = [`/v1/tills/${session.till_id}`, `#/till/${session.till_id}`];
-  let { expected } = /** @type {Api["TillReport"]} */ (await get(path));
+  let expected = 0;
+  const warning = h("div", { class: "stack" });
   const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: compare });
   const comparison = h("div", { class: "inset", role: "status" });
   /** @returns {void} */
@@ -69,14 +71,22 @@ export async function closeTill(page, session) {
     fill(comparison, line(t("till.expected"), money(expected, session)),
       line(t("till.difference"), Number.isNaN(counted) ? "–" : differenceBadge(counted - expected, session)));
   }
-  compare();
+  async function refresh() {
+    /** @type {Api["TillReport"]} */
+    const report = await get(path);
+    expected = report.expected;
+    warning.hidden = !report.unavailable?.length;
+    fill(warning, !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete")]);
+    compare();
+  }
+  await refresh();
   ask(t("till.close"), [
-    field(t("till.counted"), count, t("till.counted.hint")), comparison,
+    field(t("till.counted"), count, t("till.counted.hint")), comparison, warning,
     input(t("till.note"), "note", { maxlength: 200 }, t("till.note.hint")), quiet(t("till.close.hint")),
-  ], async ({ counted, note }, key) => {
-    await send("POST", `${path}/close`, { counted: amountOf(counted, session), expected, note }, key).catch((error) => {
-      expected = Number(error.inTheWay?.expected ?? expected);
-      compare();
+  ], async ({ counted, note, allow_incomplete }, key) => {
+    const closing = { counted: amountOf(counted, session), expected, note, allow_incomplete: Boolean(allow_incomplete) };
+    await send("POST", `${path}/close`, closing, key).catch(async (error) => {
+      if (error.status === 409) await refresh();
       throw error;
     });
     history.replaceState(null, "", href);

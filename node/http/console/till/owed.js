@@ -7,7 +7,7 @@ import { fill, h, link, quiet } from "../dom.js";
 import { table } from "../table.js";
 import { money, t } from "../text.js";
 import { line } from "../tickets.js";
-import { eventName } from "./takings.js";
+import { eventName, incomplete } from "./takings.js";
 import { payOut } from "./widgets.js";
 
 const ROWS_SHOWN = 20;
@@ -33,11 +33,11 @@ function ofEvent(page, owed, words) {
 /** @param {Page} page */
 export async function owedPanel(page) {
   /** @type {Api["RefundsOwed"]} */
-  const { events } = await get("/v1/refunds-owed", page.signal);
-  if (events.length === 0) return panel({ title: t("till.owed") }, empty("check", t("till.owed.none")));
+  const { events, unavailable } = await get("/v1/refunds-owed", page.signal);
+  if (events.length === 0) return panel({ title: t("till.owed") }, incomplete(unavailable) || empty("check", t("till.owed.none")));
   const list = h("div", { class: "stack" });
   const search = h("input", { type: "search", placeholder: t("till.owed.search"), "aria-label": t("till.owed.search") });
   const show = () => fill(list, events.map((owed) => ofEvent(page, owed, folded(search.value).split(/\s+/))));
   search.addEventListener("input", show);
-  return panel({ title: t("till.owed"), hint: t("till.owed.hint") }, search, show());
+  return panel({ title: t("till.owed"), hint: t("till.owed.hint") }, incomplete(unavailable), search, show());
 }

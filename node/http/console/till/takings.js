@@ -1,6 +1,6 @@
 // Takings by clerk and payment method, their single payments, and their reconciliation with the ledger.
 
-import { badge, empty, panel } from "../components.js";
+import { badge, callout, empty, panel } from "../components.js";
 import { h, link, quiet } from "../dom.js";
 import { table } from "../table.js";
 import { dated, money, number, ownZone, t, time } from "../text.js";
@@ -27,6 +27,10 @@ const methodLines = (totals, of) => groups(totals, ({ method }) => String(METHOD
 
 /** @param {Api["TillEvent"]} event */
 export const eventName = ({ name, starts_at_local }) => dated(name, starts_at_local);
+
+/** Warns that a report lacks some events. @param {Api["TillEvent"][]} unavailable */
+export const incomplete = (unavailable = []) => unavailable.length > 0 &&
+  callout("warn", t("till.unavailable", { count: unavailable.length, names: unavailable.slice(0, 3).map(eventName).join("; ") }));
 
 /** Returns the takings for a narrow printout. @param {Api["EventTakings"][]} events All in one currency. */
 export function takingsLines(events) {
