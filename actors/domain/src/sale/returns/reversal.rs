@@ -273,7 +273,7 @@ impl Sale {
         }
         // A shop that asks for a refund pays it as part of that call. Nothing does so at the in-house counter, or for
         // money that another system or counter collected.
-        if crate::till::counter_of(partner) == PartnerId(0)
+        if partner == PartnerId(0)
             || self.is_imported(order)
             || record.by_partner <= self.taken_elsewhere(order)
             || record.reason != ReversalReason::Requested
