@@ -86,6 +86,8 @@ pub const BODIES: &[&str] = &[
     "EmailQuery",
     "TestMessage",
     "QueueOptions",
+    "Reserve",
+    "VoucherCode",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -309,6 +311,10 @@ pub fn run(data: &[u8]) {
         71 => told(read::<requests::QueueOptions>(&body), |options| {
             options.into_domain([7; 32]).map(drop)
         }),
+        72 => told(read::<requests::Reserve>(&body), |ask| {
+            ask.person().map(drop)
+        }),
+        73 => told(read::<requests::VoucherCode>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }

@@ -352,8 +352,8 @@ fn a_refund_is_what_was_quoted_and_leaves_the_entry_and_no_sale_to_ask_for_again
     });
     let again =
         Asked::by(&house.local, "POST", &at("/counter/orders")).header("idempotency-key", id);
-    let again =
-        again.body(&json!({ "hold_id": hold_id, "payment_reference": "Slip 7" }).to_string());
+    let buyer = json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "mail": "zoe@example.org" });
+    let again = again.body(&buyer.to_string());
     assert_eq!(
         again
             .send_to(&house.local.nodes()[0].http_address)
