@@ -33,9 +33,11 @@ test("a sale with change takes under ten seconds by keyboard alone", async (t) =
   await page.evaluate(() => dispatchEvent(new Event("afterprint")));
   await inspect(page, "counter-sold");
 
+  // The clerk begins the next sale while its page loads.
+  await page.route("**/tariff", (route) => page.keyboard.type("17").then(() => route.continue()), { times: 1 });
   await page.keyboard.press("Enter");
   await page.getByText("Best seats").waitFor();
-  await page.keyboard.type("170,5\n");
+  await page.keyboard.type("0,5\n");
   await page.getByText("an amount of at least €78.00").waitFor();
   assert.match(await page.locator(".sell-change").innerText(), /Still to pay\s+€7\.50/);
   await inspect(page, "counter-short");
@@ -103,15 +105,15 @@ test("a manager's reservation survives a lost answer, and a clerk changes and se
 
   const [page, zh] = [await clerk(t, { locale: "zh-CN" }), texts("zh")];
   await go(page, `#/events/${id}/sell`);
-  await page.keyboard.type("fmuller\n");
+  await page.keyboard.type("fmuller\n", { delay: 100 });
   await press(page, /^移除 /);
   await page.getByRole("button", { name: /^售出 2 张/ }).waitFor();
   await inspect(page, "counter-collect-zh");
   await page.locator("summary", { hasText: zh["sell.more"] }).click();
   await page.locator("[type=email]").fill("zoe@example.org");
   const [answer] = await Promise.all([page.waitForResponse("**/counter/orders"), press(page, /^售出 2 张/)]);
-  const order = await rig.node.call("GET", `/v1/events/${id}/orders/${(await answer.json()).order_id}`);
-  assert.deepEqual([order.contact.mail, order.contact.phone], ["zoe@example.org", "+442079460000"]);
+  const { details } = await rig.node.call("GET", `/v1/events/${id}/orders/${(await answer.json()).order_id}/contact`);
+  assert.deepEqual([details.email, details.phone], ["zoe@example.org", "+442079460000"]);
   await press(page, zh["sell.next"]);
   const { rows } = await rig.node.call("GET", `/v1/reports/orders?event=${id}`);
   assert.deepEqual([rows.map((row) => row[2]), (await seats(id)).held], [["Zoë <b>Müller</b>"], 3]);

@@ -16,3 +16,26 @@ export function onKeys(root, signal, actions) {
     if (!event.repeat) actions[key]();
   }, { signal });
 }
+
+/** Types on the next page what is typed while it loads. Without its first digit, a cash amount would become a quantity. */
+export function typeAhead() {
+  /** @type {string[]} */
+  const keys = [];
+  /** @param {KeyboardEvent} event */
+  function keep(event) {
+    if (!/^[\d.,c]$/i.test(event.key) || event.ctrlKey || event.metaKey || event.repeat || event.defaultPrevented || event.target instanceof HTMLInputElement) return;
+    event.preventDefault();
+    keys.push(event.key);
+  }
+  addEventListener("keydown", keep, true);
+  addEventListener("opened", () => {
+    removeEventListener("keydown", keep, true);
+    for (const key of keys) {
+      const target = document.activeElement;
+      const isText = target?.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true, cancelable: true }));
+      if (!isText || !(target instanceof HTMLInputElement)) continue;
+      target.value += key;
+      target.dispatchEvent(new Event("input"));
+    }
+  }, { once: true });
+}

@@ -27,6 +27,8 @@ export function payment(page, tariff, cart, ondone) {
     h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code))),
     Boolean(tariff.currency) && h("details", {}, h("summary", {}, t("sell.voucher")), field(t("sell.voucher"), voucher), voucherProblem)],
   [confirm, reserve], sell);
+  // An Enter that is still held down from the previous step must not sell.
+  element.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
   /** @type {Api["Reservation"] | null} The reservation whose buyer the fields show. */
   let filledFor = null;
   /** @type {number | undefined} */

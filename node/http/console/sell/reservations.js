@@ -58,8 +58,10 @@ export function reservations(page, cart, collect) {
   }
 
   /** @param {KeyboardEvent} event */
-  async function onkeydown({ key, isComposing }) {
-    if (key !== "Enter" || isComposing) return;
+  async function onkeydown(event) {
+    if (event.key !== "Enter" || event.isComposing) return;
+    // The focus may move before this key has its effect, which would then sell the reservation.
+    event.preventDefault();
     await loaded;
     const found = matches();
     if (found.length === 1) collect(found[0]);

@@ -6,11 +6,12 @@ import { button, card, h, link } from "../dom.js";
 import { printButtons, printReceipt, printTickets } from "../order/print.js";
 import { money, t } from "../text.js";
 import { line, tickets } from "../tickets.js";
-import { onKeys } from "./keys.js";
+import { onKeys, typeAhead } from "./keys.js";
 
 /** @param {Page} page */
 export function nextCustomer(page) {
   history.replaceState(null, "", `${page.href}/sell`);
+  typeAhead();
   page.reload();
 }
 
