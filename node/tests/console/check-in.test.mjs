@@ -9,6 +9,7 @@ import { until } from "./node.mjs";
 
 async function start(t, role) {
   const id = await rig.node.theatre("Tosca");
+  await rig.node.call("PUT", `/v1/events/${id}/policy`, 'entry.doors = "north"');
   const { tickets } = await rig.node.sell(id, 2, { name: "Zoë Müller" });
   const { key } = await rig.node.call("POST", "/v1/keys", { role, organiser: "Opera" });
   const page = await tab(t, { key });
@@ -49,6 +50,8 @@ test("an organiser pairs a phone, is told about HTTPS, and revokes the pairing",
   const dialog = page.getByRole("dialog");
   await press(page, "Pair a phone");
   await dialog.getByLabel("Phone name").fill("Sam's phone");
+  await dialog.getByLabel(/^Doors/).fill("Nord");
+  await dialog.getByRole("status").getByText("Nord").waitFor();
   await dialog.getByLabel(/^Doors/).fill("North 1");
   await inspect(page, "pairing-form");
   await press(dialog, "Show the code");

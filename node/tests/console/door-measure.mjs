@@ -45,6 +45,10 @@ test(`a door phone with ${TICKETS} tickets`, async (t) => {
   await page.getByText("Scan the pairing code").waitFor();
   await (await page.context().newCDPSession(page)).send("Emulation.setCPUThrottlingRate", { rate: 4 });
   const downloadMs = await timed("pairing and first download", () => pair(page, id, "north"));
+  const responses = await page.evaluate(() => performance.getEntriesByType("resource").filter(({ name }) => name.includes("/updates")).map((entry) => entry.toJSON()));
+  const sum = (field) => responses.reduce((total, response) => total + response[field], 0);
+  console.log(`  ${responses.length} responses: ${(sum("encodedBodySize") / 1e6).toFixed(1)} MB, ${Math.round(sum("duration"))} ms`);
+  await timed("a search on the node", () => rig.node.call("POST", `/v1/events/${id}/gate/search`, { q: "xampl" }));
   await timed("a contact without changes", () => contact(page));
   await offline(page);
   await timed("offline reload", () => page.reload().then(() => page.waitForSelector("#verdict")));

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 
+import { translator } from "../../http/console/detail.js";
 import { inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, openDoor, pair, phone, scan, verdictOf } from "./door.mjs";
 import { Node, until } from "./node.mjs";
@@ -58,6 +59,8 @@ test("a phone scans for an hour while the node is down, survives a reload, and u
   const match = page.locator("#matches li", { hasText: "Ticket 1-4" });
   assert.match(await verdictOf(page, () => press(match, "Check in")), /✓ Enter/);
   await inspect(page, "door-offline");
+  await press(page, "Close");
+  await match.waitFor({ state: "detached" });
 
   node.run();
   await until("the node is back", () => report(id, node).catch(() => undefined));
@@ -78,6 +81,7 @@ test("the phone gives the node's verdicts", async (t) => {
   await call("POST", `orders/${cancelled.order_id}/cancel`);
   await call("POST", "imports?kind=orders", "Order,Barcode,Section,Row,Seat,Price,Name\nK1,00Old-1,Stalls,E,1,20,Bo Lee");
   const [page, bundle, reasons] = [await phone(t, id, "North 1"), await call("GET", "gate/bundle"), new Set()];
+  const translate = translator(texts("en"), texts("zh"));
 
   async function compare(by, text, exit = false) {
     await contact(page);
@@ -89,6 +93,7 @@ test("the phone gives the node's verdicts", async (t) => {
     // The two decide at different times, and the phone always spells a gate as its door.
     const plain = (verdict) => ({ ...verdict, advice: verdict.advice.replace(/\d+ (s|min)\b/g, "moments").replace("north 1", "north-1") });
     assert.deepEqual(plain(own), plain(told), `${by} ${text}`);
+    assert.doesNotMatch(translate(told.advice) ?? told.advice, /[a-z] [a-z]/i, "the advice is translated");
     reasons.add(told.reason);
   }
 
@@ -133,6 +138,52 @@ test("a scan whose response is lost counts once, and an undo elsewhere reaches t
   await contact(page);
   await offline(page);
   assert.match(await scan(page, code), /✓ Enter/);
+
+  await page.evaluate(async () => {
+    const { record, waiting } = await import("/gate/door/journal.js");
+    await record(waiting().map((entry) => ({ ...entry, eventId: entry.eventId + 1 })));
+  });
+  assert.match(await scan(page, code), /✓ Enter/, "a scan of the same ID at another performance does not count");
+});
+
+test("a phone forgets a rehearsal when test mode ends", async (t) => {
+  const id = await theatre("Aida");
+  const { tickets } = await rig.node.sell(id, 2);
+  const page = await phone(t, id, "north");
+  for (const { code } of tickets) await scan(page, code);
+  await offline(page);
+  await page.getByText("Recent scans").click();
+  await press(page, "Undo the scan of ticket 1-2");
+  for (const step of ["leave-test-mode", "open"]) await rig.node.call("POST", `/v1/events/${id}/${step}`);
+  const [real] = (await rig.node.sell(id, 1)).tickets;
+  await online(page);
+  await page.getByText("This phone has admitted nobody yet").waitFor();
+  await offline(page);
+  assert.match(await scan(page, tickets[0].code), /✕ Stop/);
+  assert.match(await scan(page, real.typed_number), /✓ Enter/);
+});
+
+test("a real-name ticket needs its document, and each colour has its sound", async (t) => {
+  const id = await theatre("Turandot");
+  const { order_id, tickets } = await rig.node.sell(id, 2);
+  for (const place of [1, 2]) await rig.node.call("PUT", `/v1/events/${id}/orders/${order_id}/tickets/${place}/holder`, { holder: "Li Hua", document: `P77${place}X` });
+  await rig.node.call("PATCH", `/v1/events/${id}/privacy`, { real_names: true });
+  const page = await phone(t, id, "north");
+  await page.evaluate(() => {
+    window.notes = [];
+    OscillatorNode.prototype.stop = function () { window.notes.push(this.frequency.value); };
+  });
+  await press(page, "Turn on sound");
+  await page.getByText("Turn on sound").waitFor({ state: "hidden" });
+  const identify = (number) => verdictOf(page, () => page.fill("#document", number).then(() => press(page, "Verify")));
+  assert.match(await scan(page, tickets[0].code), /Check ID.*Li Hua/s);
+  await inspect(page, "door-document");
+  assert.match(await identify("P772X"), /✕ Stop.*does not match/s);
+  assert.match(await identify("P771X"), /✓ Enter/);
+  assert.deepEqual(await page.evaluate(() => window.notes), [660, 660, 660, 330, 250, 1320]);
+  await offline(page);
+  assert.match(await scan(page, tickets[1].code), /Check ID.*Compare the name.*Li Hua/s);
+  assert.doesNotMatch(await traces(page), /P77\dX/);
 });
 
 test("an erased name leaves the phone at its next contact, and everything leaves with the pairing", async (t) => {
@@ -141,7 +192,7 @@ test("an erased name leaves the phone at its next contact, and everything leaves
   await rig.node.sell(id, 1, { name: "<b>李华" });
   const { key_id } = await pair(page, id, "北门");
   await offline(page);
-  assert.match(await scan(page, code), /请入场.*王小明.*魔笛/s);
+  assert.match(await scan(page, code), /请入场.*王小明.*成人.*魔笛/s);
   assert.match(await scan(page, code), /已于 \d+ 秒前从 北门 入场/);
   await page.fill("#text", "小明");
   await page.locator("#matches li").waitFor();
@@ -183,7 +234,7 @@ test("a phone names another night's ticket, works in one tab, and wipes itself o
   assert.doesNotMatch(await traces(page), /Ada Example|Salome/);
 });
 
-test("a typed API key works, and is not stored beyond the tab", async (t) => {
+test("a typed API key can check everybody out, and is not stored beyond the tab", async (t) => {
   const [id, page] = [await theatre("Lulu"), await tab(t, { key: null })];
   await rig.node.sell(id, 1, { name: "Ada Example" });
   await page.goto(`${rig.node.url}/gate`);
@@ -193,6 +244,13 @@ test("a typed API key works, and is not stored beyond the tab", async (t) => {
   await page.getByLabel("Gate name").fill("west");
   await press(page, "Start scanning");
   await page.getByText("Ready to work offline").waitFor();
+  assert.match(await scan(page, "1-1"), /✓ Enter/);
+  await contact(page);
+  await page.getByText("Inside: 1").click();
+  await inspect(page, "door-inside");
+  page.once("dialog", (question) => question.accept());
+  await press(page, "Check everybody out");
+  await page.getByText("Inside: 0").waitFor();
   await page.evaluate(() => sessionStorage.clear());
   assert.ok(!(await traces(page)).includes(rig.node.key));
   await page.evaluate(() => dispatchEvent(new Event("online")));

@@ -1,6 +1,7 @@
 // This phone's own scans, without names. Each is kept until the node has it and the ticket list shows it.
 
 import { ticketId } from "./codes.js";
+import { device } from "./device.js";
 import { read, write } from "./storage.js";
 
 /**
@@ -41,9 +42,13 @@ export const markSent = (uploaded) =>
 /** Leaves the scans that were sent by this time to the ticket list, which also knows if somebody else undid them. @param {number} listedMs */
 export async function settle(listedMs) {
   await record(entries().filter(({ state, sentMs = 0 }) => state === "sent" && sentMs <= listedMs).map((entry) => ({ ...entry, state: "listed" })));
-  const old = entries().slice(0, -RECENT_MAX).filter(({ state }) => state === "listed").map(({ scan }) => scan.scan_id);
-  for (const id of old) journal.delete(id);
-  await write("journal", (store) => old.forEach((id) => store.delete(id)));
+  await forget(entries().slice(0, -RECENT_MAX).filter(({ state }) => state === "listed"));
+}
+
+/** @param {Entry[]} old */
+export function forget(old) {
+  for (const { scan } of old) journal.delete(scan.scan_id);
+  return write("journal", (store) => old.forEach(({ scan }) => store.delete(scan.scan_id)));
 }
 
 /** Adds what only this phone knows of a ticket: its scans, and a newer code.
@@ -52,6 +57,8 @@ export function withOwnScans(ticket) {
   const { number, print } = ticketId(ticket.id);
   let { id, scans = [] } = ticket;
   for (const entry of journal.values()) {
+    // A season ticket can have the same ID at each of its performances.
+    if (entry.eventId !== device.show?.event_id) continue;
     if (entry.state === "listed" || !entry.ticket.endsWith(print) || !entry.ticket.startsWith(`${number}-`)) continue;
     scans = scans.filter(({ scan_id }) => scan_id !== entry.scan.scan_id).concat(entry.isUndone ? [] : entry.scan).sort((one, other) => one.at_ms - other.at_ms);
     if (ticketId(entry.ticket).generation > ticketId(id).generation) id = entry.ticket;

@@ -7,7 +7,8 @@ import { read, write } from "./storage.js";
 /** @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string, medium?: string,
  *   barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][]}} Ticket */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
-/** @typedef {{cursor: string, has_more: boolean, age_ms: number, bundle: Api["Kit"], orders: Order[]}} Update */
+/** @typedef {Record<string, Record<string, string>>} TypeNames */
+/** @typedef {{cursor: string, has_more: boolean, age_ms: number, bundle: Api["Kit"], type_names: TypeNames, orders: Order[]}} Update */
 
 /** Larger records make the first download faster, and each change slower. */
 const ORDERS_PER_RECORD = 64;
@@ -15,7 +16,7 @@ const HEAD_KEY = -1;
 const MATCHES_MAX = 30;
 
 /** `completeMs` is the cluster's time of the last complete update, or 0 during the first download. */
-export const list = { cursor: "", completeMs: 0, bundle: /** @type {Api["Kit"] | undefined} */ (undefined) };
+export const list = { cursor: "", completeMs: 0, bundle: /** @type {Api["Kit"] | undefined} */ (undefined), typeNames: /** @type {TypeNames | undefined} */ (undefined) };
 
 /** @type {(Order | undefined)[]} By number. */
 export const orders = [];
@@ -43,17 +44,17 @@ export async function loadList() {
 }
 
 export async function clearList() {
-  Object.assign(list, { cursor: "", completeMs: 0, bundle: undefined });
+  Object.assign(list, { cursor: "", completeMs: 0, bundle: undefined, typeNames: undefined });
   orders.length = 0;
   marks.clear();
   isStored = await write("list", (store) => store.clear());
 }
 
 /** @param {Update} update */
-export async function applyUpdate({ cursor, has_more, bundle, orders: changed }) {
+export async function applyUpdate({ cursor, has_more, bundle, type_names, orders: changed }) {
   const removed = orders.splice(bundle.orders + 1).flatMap((order) => order ?? []);
   changed.forEach(add);
-  Object.assign(list, { cursor, bundle }, has_more ? {} : { completeMs: bundle.made_at_ms });
+  Object.assign(list, { cursor, bundle, typeNames: type_names }, has_more ? {} : { completeMs: bundle.made_at_ms });
   isStored &&= await write("list", (store) => {
     for (const first of new Set([...changed, ...removed].map(({ number }) => number - (number % ORDERS_PER_RECORD)))) {
       store.put(JSON.stringify(orders.slice(first, first + ORDERS_PER_RECORD).filter(Boolean)), first);

@@ -3,7 +3,7 @@
 import { button, fill, h, quiet, refill } from "../dom.js";
 import { number, t, time, word } from "../text.js";
 import { ticketId } from "./codes.js";
-import { device, now } from "./device.js";
+import { call, device, gatePath, message, now } from "./device.js";
 import { gateName, isAtDoor } from "./fold.js";
 import { RECENT_MAX, entries, waiting } from "./journal.js";
 import { byNumber, list, orders } from "./list.js";
@@ -53,6 +53,20 @@ const conflictRow = ({ ticket, reason, gate, at, earlier_gate, earlier_at }) => 
   earlier_at && quiet(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
   quiet(t("scanner.entered", { gate, time: clock(at) }))));
 
+/** Checking everybody out affects all doors, so a paired phone may not. */
+function checkOutControl() {
+  if (device.access?.is_paired) return quiet(t("scanner.all.manager"));
+  const problem = h("p", { class: "problem", role: "alert" });
+  async function checkOut() {
+    if (!confirm(t("checkin.all.hint"))) return;
+    await sync();
+    await call(gatePath("/check-out"), {}, 60_000).catch((error) => fill(problem, message(error)));
+    link.reportDueMs = 0;
+    await sync();
+  }
+  return [button(t("checkin.all"), checkOut), problem];
+}
+
 /** Returns a section that is drawn only while it is open. @param {string} id */
 function section(id) {
   const [summary, body] = [h("summary"), h("div")];
@@ -95,8 +109,10 @@ export function panels(onUndo, signal) {
       return own.length ? h("ul", {}, own.map(recentRow)) : quiet(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
-    inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () =>
-      h("ul", {}, report?.areas.map((area) => h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)))));
+    inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () => [
+      h("ul", {}, report?.areas.map((area) => h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)))),
+      Boolean(report?.inside) && checkOutControl(),
+    ]);
     conflicts.element.hidden = !found.length;
     conflicts.draw(t("scanner.conflicts", { count: found.length }), () => [
       quiet(t("scanner.conflicts.hint")),

@@ -38,9 +38,9 @@ function fieldForm(field, label, onText) {
 }
 
 /** The tickets that match a name. Staff choose one, because a part of a name proves too little.
- * @param {(ticket: import("./scan.js").Match) => unknown} onChoose */
-function matchList(onChoose) {
-  const element = h("div", { id: "matches" });
+ * @param {(ticket: import("./scan.js").Match) => unknown} onChoose @param {() => unknown} onClose */
+function matchList(onChoose, onClose) {
+  const element = h("div", { id: "matches", class: "stack" });
   let current = { query: "", asksNode: false, typedMs: 0 };
 
   /** @param {import("./scan.js").Match} ticket */
@@ -59,7 +59,7 @@ function matchList(onChoose) {
     const found = query ? await search(query, asksNode, () => asksNode || own === current) : { tickets: [], has_more: false };
     const tickets = found.tickets.map(withOwnScans);
     const hint = found.has_more ? t("scanner.more") : !tickets.length && t("scanner.unmatched");
-    if (own === current) refill(element, [query, tickets, device.isExit], () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint)]);
+    if (own === current) refill(element, [query, tickets, device.isExit], () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint), button(t("close"), onClose)]);
     return tickets.length > 0;
   }
 
@@ -126,7 +126,18 @@ export function scanner(onChange, signal) {
     await inTurn(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
   }
 
-  const matches = matchList((ticket) => inTurn(async () => decide(await claimOf(ticket))));
+  /** The list stays for the rest of the party, until the next scan. @param {import("./scan.js").Match} ticket */
+  function onChoose(ticket) {
+    field.value = "";
+    return inTurn(async () => decide(await claimOf(ticket)));
+  }
+
+  function closeMatches() {
+    field.value = "";
+    matches.find("");
+  }
+
+  const matches = matchList(onChoose, closeMatches);
   // A barcode reader may type the next ticket into this field.
   const identify = fieldForm(documentField, t("scanner.verify"), (text) => inTurn(() => (claimedId(text) ? onTyped(text) : decide(identified, text))));
   identify.hidden = true;

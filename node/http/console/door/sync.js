@@ -2,7 +2,7 @@
 
 import { t } from "../text.js";
 import { call, device, gatePath, hasExpired, hasStatus, isOutage, message, refreshAccess, remember } from "./device.js";
-import { markSent, settle, waiting } from "./journal.js";
+import { entries, forget, markSent, settle, waiting } from "./journal.js";
 import { applyUpdate, clearList, list } from "./list.js";
 import { clearAndClose, storage } from "./storage.js";
 
@@ -73,13 +73,20 @@ async function upload() {
 
 /** @param {number} eventId */
 async function download(eventId) {
+  let storing;
   while (device.show?.event_id === eventId && !storage.isClosed) {
     const askedMs = Date.now();
     /** @type {import("./list.js").Update} */
     const update = await call(gatePath(`/updates?cursor=${list.cursor}`, eventId), undefined, 60_000);
     if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS) remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
-    await applyUpdate(update);
-    if (!update.has_more) return settle(askedMs - update.age_ms);
+    // A new key means that test mode has ended. Its tickets are gone, and real ones get their numbers.
+    if (list.bundle && list.bundle.public_key !== update.bundle.public_key) {
+      await forget(entries().filter((entry) => entry.eventId === eventId && (entry.isUndone || entry.state !== "waiting")));
+    }
+    // The node prepares the next response while this one is stored.
+    await storing;
+    storing = applyUpdate(update);
+    if (!update.has_more) return storing.then(() => settle(askedMs - update.age_ms));
     announce();
   }
 }

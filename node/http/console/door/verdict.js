@@ -1,10 +1,10 @@
 // Shows a verdict in plain words, with its colour and sound.
 
 import { fill, h } from "../dom.js";
-import { detail, seatName, t, word } from "../text.js";
+import { detail, inLanguage, seatName, t, word } from "../text.js";
 import { readNumber, staticCode, ticketId } from "./codes.js";
 import { device, title } from "./device.js";
-import { byNumber } from "./list.js";
+import { byNumber, list } from "./list.js";
 import { play } from "./sound.js";
 import { offlineBundle } from "./sync.js";
 
@@ -15,8 +15,14 @@ const GREEN_MS = 3000;
 /** The reasons whose advice does not speak for itself. */
 const LABELLED = ["already_redeemed", "blocked"];
 
+/** @param {string} type */
+function typeName(type) {
+  const names = list.typeNames?.[type] ?? {};
+  return inLanguage(names) || Object.values(names)[0] || type;
+}
+
 /** @param {string} id @param {string} type @param {string} place */
-export const describe = (id, type, place) => [seatName(place), type, id && t("scanner.ticket", { number: ticketId(id).number })].filter(Boolean).join(" · ");
+export const describe = (id, type, place) => [id && t("scanner.ticket", { number: ticketId(id).number }), seatName(place), typeName(type)].filter(Boolean).join(" · ");
 
 /** Returns the name that the ticket list has now. @param {string} id */
 export function listedName(id) {
@@ -62,6 +68,7 @@ export function verdictPanel(signal) {
     element.className = "";
     fill(headline, t("scanner.ready"));
     fill(advice, t("scanner.last"));
+    fill(footer);
   }
 
   /** @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
