@@ -71,12 +71,14 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await press(clerk, "Void sale");
   await press(dialog, "Void sale · €47.30");
   await clerk.getByText("This order has no valid tickets").waitFor();
+  assert.match(await clerk.locator(".timeline li", { hasText: texts("en")["timeline.voided"] }).innerText(), /Clara/);
   await go(clerk, eve.href);
   await press(clerk, "Exchange");
   await press(dialog, "Best available");
   await press(dialog, "Exchange 1 ticket · take €29.35");
   await dialog.getByRole("link", { name: "Open the new order" }).click();
   const exchanged = await clerk.locator(".ticket", { hasText: "Stalls" }).getAttribute("data-code");
+  assert.equal(await clerk.getByRole("link", { name: texts("en")["timeline.old_order"] }).getAttribute("href"), eve.href);
   await go(clerk, ada.href);
   await press(clerk, "Refund tickets");
   await dialog.getByLabel("All tickets").uncheck();
@@ -140,6 +142,10 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await manager.getByText("These takings agree with the ledger").click();
   await manager.getByText("Individual payments").click();
   await inspect(manager, "till-closed");
+  await manager.evaluate(() => void (window.print = () => {}));
+  await press(manager, "Print report");
+  assert.match(await manager.locator(".sheet.measured").textContent(), /Counted cash€264\.85.*Clara · Card€94\.60/);
+  await manager.pdf({ preferCSSPageSize: true, path: `${process.env.PICTURES}/till-report.pdf` });
   const ledgers = await Promise.all([tonight, tomorrow].map((id) => rig.node.call("GET", `/v1/events/${id}/books`)));
   const counter = ledgers.flatMap(({ balances }) => balances).filter(({ account }) => account.startsWith("partner:"));
   assert.equal(counter.reduce((sum, { amount }) => sum + amount, 0), 38040 - 16555 + 9460 - 4730);
@@ -168,6 +174,23 @@ test("a colleague's sale during the count is noticed, in Chinese", async (t) => 
   await press(dialog, zh["till.close"]);
   assert.equal(await amountOf(clerk, zh["till.difference"]), "短款 €47.30");
   await inspect(clerk, "till-short-zh");
+});
+
+test("closing names an unavailable event, and asks for consent", async (t) => {
+  const { till_id } = await rig.node.call("POST", "/v1/tills", { currency: "EUR", float: 5000 });
+  const page = await tab(t);
+  const dialog = page.getByRole("dialog");
+  // A single node cannot lose an event. The API's tests stop one of three.
+  await page.route(`**/tills/${till_id}`, async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), unavailable: [{ name: "Lulu" }] } }), { times: 2 });
+  await go(page, "#/till");
+  await press(page, "Close till");
+  await dialog.getByText("Lulu is unavailable.").waitFor();
+  await dialog.getByLabel("Counted cash").fill("50");
+  await dialog.getByLabel("Allow an incomplete closing").check();
+  await inspect(page, "till-incomplete");
+  const [request] = await Promise.all([page.waitForRequest("**/close"), press(dialog, "Close till")]);
+  assert.equal(request.postDataJSON().allow_incomplete, true);
+  assert.equal(await amountOf(page, "Difference"), "Balanced");
 });
 
 test("amounts are read as people type them", async () => {

@@ -1,6 +1,7 @@
 // The order page: contact details, resending, the timeline, and printed tickets and receipts.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
@@ -124,4 +125,31 @@ test("a Chinese receipt adds tax that the prices do not include", async (t) => {
   await inspect(page, "order-zh");
   const { text } = await printed(page, page, "打印收据", "receipt-zh");
   assert.match(text, /1 × 成人 \(10%\) €107\.00 .* €10\.70 .* €0\.23 \S+ €119\.12/);
+});
+
+test("a season ticket is corrected on every date, one date is postponed, and the buyer's data is exported", async (t) => {
+  const id = await rig.node.theatre("Ring");
+  const { performances } = await rig.node.call("POST", `/v1/events/${id}/series`, { every: "day", count: 3 });
+  const dates = performances.map(({ event_id }) => event_id);
+  await rig.node.call("POST", `/v1/events/${id}/imports?kind=season-tickets`, "Barcode,Seat,Price,Email\nOLD-1,Balcony A1,90,typo@season.example");
+  const page = await tab(t, { key: await rig.node.organiser("Opera") });
+  await go(page, `#/events/${dates[1]}/details`);
+  await press(page, "Postpone event");
+  await fillIn(page, { start: "2099-04-12T19:30", until: "2099-04-01T12:00" }, "Postpone event");
+  await page.getByText("This event was postponed.").waitFor();
+
+  await go(page, `#/events/${dates[1]}/orders`);
+  await page.locator("tbody a[href*='/orders/']").first().click();
+  await press(page, "Edit contact details");
+  await fillIn(page, { email: "sam@season.example" }, "Save");
+  await page.getByText("sam@season.example").waitFor();
+  await step(page, texts("en")["timeline.event_moved"]).first().waitFor();
+  for (const date of dates) {
+    const { details } = await rig.node.call("GET", `/v1/events/${date}/orders/${page.url().split("/").at(-1)}/contact`);
+    assert.equal(details.email, "sam@season.example");
+  }
+  await page.getByText("Privacy requests").click();
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, texts("en")["buyer.export"])]);
+  assert.match(readFileSync(await download.path(), "utf8"), /sam@season\.example/);
+  await inspect(page, "order-season");
 });

@@ -75,8 +75,8 @@ export async function closeTill(page, session) {
     /** @type {Api["TillReport"]} */
     const report = await get(path);
     expected = report.expected;
-    warning.hidden = !report.unavailable?.length;
-    fill(warning, !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete")]);
+    warning.hidden = report.unavailable.length === 0;
+    fill(warning, !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete", false)]);
     compare();
   }
   await refresh();

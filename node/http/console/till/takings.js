@@ -29,7 +29,7 @@ const methodLines = (totals, of) => groups(totals, ({ method }) => String(METHOD
 export const eventName = ({ name, starts_at_local }) => dated(name, starts_at_local);
 
 /** Warns that a report lacks some events. @param {Api["TillEvent"][]} unavailable */
-export const incomplete = (unavailable = []) => unavailable.length > 0 &&
+export const incomplete = (unavailable) => unavailable.length > 0 &&
   callout("warn", t("till.unavailable", { count: unavailable.length, names: unavailable.slice(0, 3).map(eventName).join("; ") }));
 
 /** Returns the takings for a narrow printout. @param {Api["EventTakings"][]} events All in one currency. */
