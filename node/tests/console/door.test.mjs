@@ -180,7 +180,10 @@ test("a real-name ticket needs its document, and each colour has its sound", asy
   await inspect(page, "door-document");
   assert.match(await identify("P772X"), /✕ Stop.*does not match/s);
   assert.match(await identify("P771X"), /✓ Enter/);
-  assert.deepEqual(await page.evaluate(() => window.notes), [660, 660, 660, 330, 250, 1320]);
+  await page.selectOption("#way", "out");
+  assert.match(await scan(page, tickets[0].code), /Goodbye/);
+  await page.selectOption("#way", "in");
+  assert.deepEqual(await page.evaluate(() => window.notes), [660, 660, 660, 330, 250, 1320, 990, 780]);
   await offline(page);
   assert.match(await scan(page, tickets[1].code), /Check ID.*Compare the name.*Li Hua/s);
   assert.doesNotMatch(await traces(page), /P77\dX/);
@@ -244,7 +247,7 @@ test("a typed API key can check everybody out, and is not stored beyond the tab"
   await page.getByLabel("Gate name").fill("west");
   await press(page, "Start scanning");
   await page.getByText("Ready to work offline").waitFor();
-  assert.match(await scan(page, "1-1"), /✓ Enter/);
+  assert.match(await scan(page, "1-1"), /Check the date.*Checked in/s);
   await contact(page);
   await page.getByText("Inside: 1").click();
   await inspect(page, "door-inside");
@@ -256,4 +259,43 @@ test("a typed API key can check everybody out, and is not stored beyond the tab"
   await page.evaluate(() => dispatchEvent(new Event("online")));
   await page.getByText("Your access has ended").waitFor();
   assert.doesNotMatch(await traces(page), /Ada Example/);
+});
+
+test("a phone uploads before it pairs again, marks a cancelled show, and starts another night on Entry", async (t) => {
+  const [first, second, cancelled] = [await theatre("Otello"), await theatre("Falstaff"), await rig.node.theatre("Nabucco", { starts: inHours(3) })];
+  await rig.node.call("POST", `/v1/events/${cancelled}/cancel`, { name: "Nabucco" });
+  const [{ code }] = (await rig.node.sell(first, 1)).tickets;
+  const page = await phone(t, first, "north");
+  await offline(page);
+  await scan(page, code);
+  const [late] = (await rig.node.sell(first, 1, { name: "Ada Late" })).tickets;
+  for (const text of [late.typed_number, "Ada Late"]) assert.match(await scan(page, text), /Not found offline/);
+
+  await page.goto("about:blank");
+  await page.context().setOffline(false);
+  const { link } = await rig.node.call("POST", "/v1/gate/pairings", { name: "Kim", events: [second, cancelled], console_url: rig.node.url });
+  await openDoor(page, link);
+  assert.equal((await report(first)).entered, 1);
+  await page.selectOption("#way", "out");
+  assert.match(await page.innerText("#verdict"), /Ready for exits.*Falstaff/s);
+
+  await offline(page);
+  await press(page, "Change");
+  await page.selectOption("#event", String(cancelled));
+  await press(page, "Start scanning");
+  await page.getByText("Connect to the network to change").waitFor();
+  await page.context().setOffline(false);
+  await contact(page);
+  await press(page, "Start scanning");
+  await page.getByRole("heading", { name: "Cancelled: Nabucco" }).waitFor();
+  assert.equal(await page.inputValue("#way"), "in");
+});
+
+test("Home leads door staff to the door page", async (t) => {
+  const id = await theatre("Rusalka");
+  const { key } = await rig.node.call("POST", "/v1/keys", { role: "scanner", organiser: "Opera" });
+  const page = await tab(t, { key });
+  await page.goto(rig.node.url);
+  await page.getByRole("link", { name: "Open the door page" }).click();
+  assert.match(await page.textContent(`#event [value="${id}"]`), /Rusalka/);
 });

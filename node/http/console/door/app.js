@@ -10,7 +10,7 @@ import { scanner } from "./scanner.js";
 import { pairingCode, position, suggestedGate, welcome } from "./setup.js";
 import { enableSound } from "./sound.js";
 import { storage } from "./storage.js";
-import { announce, endAccess, link, sync } from "./sync.js";
+import { announce, endAccess, link, sync, upload } from "./sync.js";
 
 const main = h("main");
 let leaving = new AbortController();
@@ -35,6 +35,8 @@ const keepAwake = () => device.show && navigator.wakeLock?.request("screen").cat
 /** Pairs if there is a code, and opens the screen for the phone's state. @param {string | null} [code] @returns {Promise<void>} */
 async function enter(code, notice = "") {
   try {
+    // The new pairing may not cover the events and doors of the waiting scans.
+    if (code && waiting().length) await upload();
     if (code) await pair(code);
   } catch (error) {
     if (!hasStatus(error, 401) && !device.show) return showObstacle(message(error), t("scanner.retry"), () => enter(code));

@@ -4,7 +4,7 @@ import { Problem, url } from "../api.js";
 import { detail, t, time } from "../text.js";
 import { read, write } from "./storage.js";
 
-/** @typedef {{event_id: number, name: string, starts_at: string | null, time_zone: string}} Show */
+/** @typedef {{event_id: number, name: string, starts_at: string | null, time_zone: string, cancelled?: boolean}} Show */
 /** @typedef {{name: string, is_paired: boolean, doors: string[], until_ms: number, events: Show[]}} Access */
 
 /** A phone that is not paired keeps names for this long after its last contact. */
@@ -41,7 +41,10 @@ export function hasExpired() {
 }
 
 /** Names a performance with its date. @param {Show} show */
-export const title = ({ name, starts_at, time_zone }) => (starts_at ? `${name}, ${time(starts_at, time_zone, "start")}` : name);
+export function title({ name, starts_at, time_zone, cancelled }) {
+  const show = starts_at ? `${name}, ${time(starts_at, time_zone, "start")}` : name;
+  return cancelled ? t("scanner.cancelled", { show }) : show;
+}
 
 /** @param {string} route */
 export const gatePath = (route, eventId = device.show?.event_id) => `/v1/events/${eventId}/gate${route}`;

@@ -9,13 +9,14 @@ import { refusal } from "./rules.js";
 /** @typedef {{ticket: import("./list.js").Ticket, proof?: import("./codes.js").Proof}} Found */
 /** @typedef {string[]} Refusal The reason and the advice. */
 
+export const NOT_FOUND = "ticket not found";
 const RETURNED = ["canceled", "the ticket was returned, exchanged or resold"];
 
 /** @param {string} id @returns {Refusal} */
 function missing(id) {
   const { order, place } = ticketId(id);
   const known = orders[order];
-  return known && (!known.tickets.length || place <= known.issued) ? RETURNED : ["invalid", "ticket not found"];
+  return known && (!known.tickets.length || place <= known.issued) ? RETURNED : ["invalid", NOT_FOUND];
 }
 
 /** @param {Api["Kit"]} bundle @param {Claim} claim @param {number} nowMs @returns {Promise<Found | Refusal>} */

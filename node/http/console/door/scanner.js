@@ -8,8 +8,8 @@ import { withOwnScans } from "./journal.js";
 import { byMedium } from "./list.js";
 import { panels, passage } from "./panels.js";
 import { checkIn, claimOf, recognise, search, undo } from "./scan.js";
-import { announce, offlineBundle } from "./sync.js";
-import { describe, verdictPanel } from "./verdict.js";
+import { announce, link, offlineBundle } from "./sync.js";
+import { describe, ready, verdictPanel } from "./verdict.js";
 import { viewfinder } from "./viewfinder.js";
 
 /** @typedef {import("./judge.js").Claim} Claim */
@@ -113,7 +113,7 @@ export function scanner(onChange, signal) {
       matches.find("");
       return present({ by, text }, result);
     }
-    verdict.say("no", t("scanner.stop"), t("scanner.nothing"));
+    verdict.say("no", t("scanner.stop"), t(link.isOnline ? "scanner.nothing" : "scanner.nothing.offline"));
   }
 
   /** A QR code may hold any text, so it is never taken for a number or a name. @param {string} text */
@@ -148,7 +148,10 @@ export function scanner(onChange, signal) {
   const direction = select({ id: "way", "aria-label": t("scanner.way") }, [["in", t("scanner.in")], ["out", t("scanner.out")]], device.isExit ? "out" : "in");
   const heading = h("h1", {}, device.show && title(device.show));
 
-  direction.addEventListener("change", () => remember({ isExit: direction.value === "out" }).then(matches.refresh));
+  direction.addEventListener("change", () => {
+    remember({ isExit: direction.value === "out" }).then(matches.refresh);
+    verdict.say("", ready());
+  });
   field.addEventListener("input", () => {
     clearTimeout(typing);
     typing = setTimeout(() => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}), TYPING_MS);

@@ -5,7 +5,7 @@ import { language, t } from "../text.js";
 import { device, message, now, refreshAccess, remember, title } from "./device.js";
 import { isSameName } from "./fold.js";
 import { waiting } from "./journal.js";
-import { link, sync, wipe } from "./sync.js";
+import { link, offlineBundle, sync, wipe } from "./sync.js";
 import { viewfinder } from "./viewfinder.js";
 
 const GATE_BYTES_MAX = 64;
@@ -75,7 +75,7 @@ async function leave() {
 /** @param {import("./device.js").Access} access @param {() => Promise<void>} enter */
 export function position(access, enter) {
   const { events, doors } = access;
-  const distance = (/** @type {import("./device.js").Show} */ show) => Math.abs(new Date(show.starts_at ?? 0).getTime() - now());
+  const distance = (/** @type {import("./device.js").Show} */ show) => (show.cancelled ? Number.MAX_VALUE : Math.abs(new Date(show.starts_at ?? 0).getTime() - now()));
   const chosen = device.show ?? [...events].sort((one, other) => distance(one) - distance(other))[0];
   const hint = doors.length ? t("scanner.doors", { doors: doors.join(", ") }) : t("scanner.gate.hint");
   const fields = [
@@ -88,8 +88,11 @@ export function position(access, enter) {
     const gate = given.gate.trim().replace(/\s+/g, " ");
     if (!fits(gate)) throw new Error(t("scanner.gate.long"));
     if (!isAllowed(gate, doors)) throw new Error(hint);
-    link.report = undefined;
-    await remember({ show: events.find(({ event_id }) => String(event_id) === given.event), gate });
+    const show = events.find(({ event_id }) => String(event_id) === given.event);
+    const isSame = show?.event_id === device.show?.event_id;
+    if (!isSame && !link.isOnline && offlineBundle()) throw new Error(t("scanner.event.offline"));
+    if (!isSame) link.report = undefined;
+    await remember({ show, gate, isExit: isSame && device.isExit });
     await enter();
   }
   return [

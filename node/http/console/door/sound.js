@@ -3,6 +3,7 @@
 /** @type {Record<string, {hertz: number[], seconds: number, vibration: number[]}>} */
 const SIGNALS = {
   yes: { hertz: [1320], seconds: 0.12, vibration: [60] },
+  out: { hertz: [990, 780], seconds: 0.08, vibration: [60, 60, 60] },
   no: { hertz: [330, 250], seconds: 0.25, vibration: [200, 100, 200] },
   unknown: { hertz: [660, 660, 660], seconds: 0.08, vibration: [60, 60, 60, 60, 60] },
 };

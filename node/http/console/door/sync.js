@@ -45,7 +45,7 @@ export function endAccess() {
 }
 
 /** Uploads all waiting scans. Those that the node refuses stay, and do not hold up the others. */
-async function upload() {
+export async function upload() {
   const refused = new Set();
   let problem = "";
   for (;;) {

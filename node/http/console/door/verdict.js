@@ -4,6 +4,7 @@ import { fill, h } from "../dom.js";
 import { detail, inLanguage, seatName, t, word } from "../text.js";
 import { readNumber, staticCode, ticketId } from "./codes.js";
 import { device, title } from "./device.js";
+import { NOT_FOUND } from "./judge.js";
 import { byNumber, list } from "./list.js";
 import { play } from "./sound.js";
 import { offlineBundle } from "./sync.js";
@@ -14,6 +15,8 @@ import { offlineBundle } from "./sync.js";
 const GREEN_MS = 3000;
 /** The reasons whose advice does not speak for itself. */
 const LABELLED = ["already_redeemed", "blocked"];
+
+export const ready = () => t(device.isExit ? "scanner.ready.out" : "scanner.ready");
 
 /** @param {string} type */
 function typeName(type) {
@@ -33,8 +36,12 @@ export function listedName(id) {
 /** Returns the colour, the headline and the advice. @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
 function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
-  if (passes && !exit && isOffline && offlineBundle()?.real_names) return ["unknown", t("scanner.identify"), t("scanner.compare")];
-  if (passes) return ["yes", t(exit ? "scanner.goodbye" : "scanner.enter"), by === "number" && !readNumber(text)?.letters ? t("gate.date") : ""];
+  // An exit accepts used tickets too, so it must not look or sound like an entry.
+  if (passes && exit) return ["out", t("scanner.goodbye"), ""];
+  if (passes && isOffline && offlineBundle()?.real_names) return ["unknown", t("scanner.identify"), t("scanner.compare")];
+  if (passes && by === "number" && !readNumber(text)?.letters) return ["unknown", t("scanner.date"), t("scanner.date.hint")];
+  if (passes) return ["yes", t("scanner.enter"), ""];
+  if (isOffline && advice === NOT_FOUND) return ["no", t("scanner.stop"), t("scanner.nothing.offline")];
   const eventId = staticCode(text)?.eventId;
   const other = eventId !== device.show?.event_id && device.access?.events.find(({ event_id }) => event_id === eventId);
   if (other && reason === "invalid") return ["no", t("scanner.stop"), t("scanner.other", { show: title(other) })];
@@ -61,12 +68,12 @@ export function verdictPanel(signal) {
     element.dataset.count = String(Number(element.dataset.count) + 1);
     element.scrollIntoView({ block: "nearest" });
     play(tone);
-    if (tone === "yes") fading = setTimeout(fade, GREEN_MS);
+    if (tone === "yes" || tone === "out") fading = setTimeout(fade, GREEN_MS);
   }
 
   function fade() {
     element.className = "";
-    fill(headline, t("scanner.ready"));
+    fill(headline, ready());
     fill(advice, t("scanner.last"));
     fill(footer);
   }
@@ -79,6 +86,6 @@ export function verdictPanel(signal) {
 
   // The name may have been erased.
   addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), { signal });
-  say("", t("scanner.ready"));
+  say("", ready());
   return { element, say, show };
 }

@@ -71,7 +71,8 @@ export async function open(page) {
   const { total } = await get("/v1/catalogue?page_size=1", signal);
   if (total === 0) return may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"));
   const [attention, sales, calm] = [h("div", { class: "stack live" }), h("div", { class: "stack live" }), h("span", { class: "live" })];
-  page.heading({ subtitle: calm, actions: newEventLink(page) });
+  const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
+  page.heading({ subtitle: calm, actions: door || newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {
     /** @type {Api["CataloguePage"][]} */
     const [hot, upcoming] = await Promise.all(["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)));
