@@ -132,3 +132,16 @@ test("the change stays in view on a laptop when the cart is long", async (t) => 
   const change = await page.locator(".sell-change").boundingBox();
   assert.ok(change.y > 0 && change.y + change.height <= button.y && button.y + button.height <= 650, JSON.stringify({ change, button }));
 });
+
+test("a print key during the sale is kept, and the printed seat finds the order", async (t) => {
+  const [page, id] = [await clerk(t), await rig.node.theatre("Nabucco")];
+  await go(page, `#/events/${id}/sell`);
+  await page.evaluate(() => void (window.print = () => {}));
+  await page.route("**/counter/orders", (route) => page.keyboard.press("p").then(() => route.continue()));
+  await page.keyboard.type("1100\n");
+  const printed = await page.locator(".slip-seat").textContent();
+  for (const seat of [printed, printed.replace(/, Row (.+), Seat (.+)/, " $1 排 $2 座")]) {
+    await go(page, `#/events/${id}/orders?q=${encodeURIComponent(seat)}`);
+    await page.getByRole("link", { name: "#1", exact: true }).waitFor();
+  }
+});

@@ -111,6 +111,7 @@ test("tickets and the receipt print alone, on A4 and on 80 mm", async (t) => {
   const receipt = await printed(page, page, "Print receipt", "receipt-80");
   assert.deepEqual(receipt.widths, [80]);
   assert.match(receipt.text, /^Receipt City Opera 1 High Street VAT number DE123456789 .* 4 × Adult \(7%\) €428\.00/);
+  assert.doesNotMatch(receipt.text, /× Booking/);
   assert.match(receipt.text, /Total €429\.19 Includes tax 7% on €400\.00 €28\.00 Includes tax 19% on €1\.00 €0\.19/);
   assert.match(receipt.text, /Cash received €450\.00 Change €20\.81/);
 

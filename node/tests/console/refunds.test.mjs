@@ -41,6 +41,7 @@ test("a clerk voids a sale, and refunds one ticket of three by the policy", asyn
   assert.equal(await dialog.getByRole("radio").count(), 0);
   await press(dialog, "Refund 1 ticket · €40.00");
   await page.getByText("Pay €40.00 back to the buyer (Cash).").waitFor();
+  await page.locator(".timeline").getByText("Refund · €40.00").waitFor();
   assert.equal((await seats(id)).sold, 2);
 });
 
@@ -70,9 +71,13 @@ test("a manager overrides the policy with a reason", async (t) => {
 test("an exchange for another date happens once although its answer is lost", async (t) => {
   const [page, friday, saturday] = [await clerk(t), await show("Norma", 30), await show("Norma", 31)];
   const dialog = page.getByRole("dialog");
+  const sunday = await show("Norma", 32);
+  await rig.node.call("POST", `/v1/events/${sunday}/cancel`, { name: "Norma" });
+  await until("Sunday is listed as cancelled", async () => (await rig.node.call("GET", "/v1/catalogue?q=Norma")).events.some(({ phase }) => phase === "cancelled"));
   await openOrder(page, friday, 2);
   await press(page, "Exchange");
   await dialog.getByText("Select 2 more seats.").waitFor();
+  assert.equal(await dialog.locator(`option[value="${sunday}"]`).count(), 0);
   await dialog.getByLabel("Performance").selectOption(String(saturday));
   await dialog.getByLabel("Promo code").waitFor();
   await press(dialog, "Best available");
@@ -85,6 +90,8 @@ test("an exchange for another date happens once although its answer is lost", as
   await dialog.getByRole("link", { name: "Open the new order" }).click();
   await page.waitForURL(new RegExp(`/events/${saturday}/orders/`));
   assert.deepEqual([(await seats(friday)).sold, (await seats(saturday)).sold], [0, 2]);
+  await page.goBack();
+  await page.locator(".badge", { hasText: "Exchanged" }).waitFor();
 });
 
 test("a refusal is explained in Chinese, and an abandoned exchange releases its seats", async (t) => {

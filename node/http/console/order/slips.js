@@ -51,7 +51,7 @@ export function receiptSlip({ event, zone }, receipt) {
     const [first] = alike;
     const places = [...new Set(alike.map(({ place }) => seatName(place)))];
     return [
-      line([`${alike.length} × ${nameOf(first)}`, taxes.length > 1 && ` (${rate(first.tax_ppm)})`], amount(first.amount * alike.length)),
+      line([first.kind === "ticket" && `${alike.length} × `, nameOf(first), taxes.length > 1 && ` (${rate(first.tax_ppm)})`], amount(first.amount * alike.length)),
       first.place && h("small", {}, places.join("; ")),
     ];
   });

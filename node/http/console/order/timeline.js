@@ -19,7 +19,9 @@ function describe(view, step, seller) {
     link(t(kind === "reversal" ? "timeline.new_order" : "timeline.old_order"), `#/events/${exchange.event_id}/orders/${exchange.order_id}`));
   const reversal = step.reversal != null && order.reversals?.[step.reversal];
   if (reversal) {
-    const title = step.detail === "void" ? t("timeline.voided") : word("reversal", reversal.reason);
+    // An exchange by staff always links to its new order, so their other requests are refunds.
+    const isRefund = step.by && reversal.reason === "requested";
+    const title = step.detail === "void" ? t("timeline.voided") : isRefund ? t("timeline.reversal") : word("reversal", reversal.reason);
     return [reasonButton(view, Number(step.reversal)),
       h("b", {}, exchange ? t("timeline.exchanged") : title, reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`),
       reversal.places.map((place) => h("p", {}, seatName(place))), reversal.note && h("p", {}, t("order.reason.given", { note: reversal.note })), related];
@@ -42,10 +44,12 @@ function describe(view, step, seller) {
 export async function timeline(view, seller) {
   const { signal, zone } = view.page;
   const list = h("ol", { class: "timeline" });
+  let endsInExchange = false;
   /** @param {number} pauseMs */
   async function load(pauseMs) {
     /** @type {Api["Timeline"]} */
     const { steps } = await get(`${view.path}/timeline`, signal);
+    endsInExchange = Boolean(steps.findLast(({ kind }) => kind === "reversal")?.exchange);
     refill(list, steps, () => steps.map((step) =>
       h("li", {}, describe(view, step, seller), h("small", {}, step.by && `${step.by} · `, moment(step.at, zone)))));
     if (steps.some(({ message }) => message?.state === "waiting")) loadLater(pauseMs);
@@ -56,5 +60,5 @@ export async function timeline(view, seller) {
     setTimeout(() => signal.aborted || load(next).catch(() => loadLater(next)), pauseMs);
   }
   const problem = await load(500).then(() => null, (error) => problemBox(error, view.page.reload));
-  return panel({ title: t("timeline.title"), icon: "clock" }, problem ?? list);
+  return { element: panel({ title: t("timeline.title"), icon: "clock" }, problem ?? list), endsInExchange };
 }

@@ -56,7 +56,7 @@ export async function open(page) {
   ]);
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }), icon: "receipt", hint: moment(row.placed_at, page.zone),
-    actions: badge(word("state", order.state), STATE_TONES[order.state]),
+    actions: history.endsInExchange && !order.tickets.length ? badge(t("timeline.exchanged")) : badge(word("state", order.state), STATE_TONES[order.state]),
   };
   return [
     owed,
@@ -66,6 +66,6 @@ export async function open(page) {
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
         panel({ title: t("column.tickets"), icon: "ticket" },
           page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })), list)),
-      h("div", { class: "stack" }, buyer(view, row), history)),
+      h("div", { class: "stack" }, buyer(view, row), history.element)),
   ];
 }

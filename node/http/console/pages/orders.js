@@ -14,6 +14,12 @@ const USUAL = ["state", "name", "places", "tickets", "total", "placed_at", "part
 /** One page of the API. To refund everybody, the event is cancelled. */
 const REFUNDS_MAX = 1000;
 
+/** Rewrites a seat as a ticket prints it, in either language, to the label that the search knows. @param {string} typed */
+function withSeatLabel(typed) {
+  const parts = /^(.+?)[, ]+row (.+?)[, ]+seat (\S+)$/i.exec(typed.trim()) ?? /^(.+) (\S+) ?排 ?(\S+) ?座$/.exec(typed.trim());
+  return parts ? parts.slice(1).join("/") : typed;
+}
+
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
   /** @type {Api["UnusualList"]} */
@@ -54,7 +60,7 @@ export async function open(page) {
   const { params, signal } = page;
   const [href, event] = page.event ? [`${page.href}/orders`, page.event.event_id] : ["#/orders", undefined];
   const { page: start, ...asked } = params;
-  const filter = { ...withDays(asked, page.zone ?? ownZone), event };
+  const filter = { ...withDays(asked, page.zone ?? ownZone), q: params.q && withSeatLabel(params.q), event };
   /** @type {Api["Table"]} */
   const found = await get(withQuery("/v1/reports/orders", { ...filter, page: start }), signal);
   const list = h("div");

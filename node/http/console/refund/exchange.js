@@ -1,6 +1,6 @@
 // The dialog that exchanges tickets for other seats or another date.
 
-import { get, now } from "../api.js";
+import { get, now, withQuery } from "../api.js";
 import { dialog, form } from "../ask.js";
 import { bar, button, field, fill, h, link, quiet, select } from "../dom.js";
 import { dated, t } from "../text.js";
@@ -10,14 +10,16 @@ import { Settlement, previewProblem, reasonField, ticketChoice } from "./parts.j
 /** How long after its start an event without an end is still offered. */
 const RUNNING_MS = 4 * 3600000;
 
-/** Lists the organiser's other events that are not over, those of the same name first. @param {Page} page */
+/** Lists the organiser's other events that are not over, closed or cancelled, those of the same name first. @param {Page} page */
 async function otherEvents({ event, signal }) {
-  /** @type {Api["EventList"]} */
-  const { events } = await get("/v1/events", signal);
+  const upcoming = withQuery("/v1/catalogue", { order: "start", from: new Date(now() - RUNNING_MS).toISOString(), page_size: 1000 });
+  /** @type {[Api["EventList"], {events: Api["CatalogueEvent"][]}]} */
+  const [{ events }, listed] = await Promise.all([get("/v1/events", signal), get(upcoming, signal)]);
+  const closed = new Set(listed.events.filter(({ phase }) => phase === "closed" || phase === "cancelled").map(({ event_id }) => event_id));
   /** @param {Api["EventEntry"]} other */
   const isOver = ({ starts_at, ends_at }) => (ends_at ? Date.parse(ends_at) : Date.parse(starts_at ?? "") + RUNNING_MS) < now();
   return events
-    .filter((other) => other.event_id !== event.event_id && other.state === "opened" && !isOver(other))
+    .filter((other) => other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id))
     .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
     .sort((a, b) => Number(b.name === event.name) - Number(a.name === event.name) || (a.starts_at ?? "").localeCompare(b.starts_at ?? ""));
 }

@@ -29,6 +29,13 @@ export function payment(page, tariff, cart, ondone) {
   [confirm, reserve], sell);
   // An Enter that is still held down from the previous step must not sell.
   element.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
+  /** The P or R that was pressed while the sale was under way. */
+  let printKey = "";
+  element.addEventListener("keydown", (event) => {
+    if (!element.ariaBusy || !/^[pr]$/i.test(event.key) || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    printKey = event.key;
+  });
   /** @type {Api["Reservation"] | null} The reservation whose buyer the fields show. */
   let filledFor = null;
   /** @type {number | undefined} */
@@ -66,6 +73,7 @@ export function payment(page, tariff, cart, ondone) {
   }
 
   async function sell() {
+    printKey = "";
     if (isPending(page.path)) return ondone(await settle(page.path));
     const shown = shownTotal;
     if (cart.isChanging && !await cart.turn) return;
@@ -81,6 +89,7 @@ export function payment(page, tariff, cart, ondone) {
     // An unchanged reservation passes its own contact on.
     const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value, phone: filledFor?.phone };
     ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer } }));
+    if (printKey) document.body.dispatchEvent(new KeyboardEvent("keydown", { key: printKey, bubbles: true }));
   }
 
   async function askToReserve() {
