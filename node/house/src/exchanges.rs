@@ -144,6 +144,17 @@ fn payment_reference(sale: &Sale, order: OrderId) -> PaymentReference {
     kept.unwrap_or_else(|| PaymentReference::new(b"exchange").unwrap_or_default())
 }
 
+/// Counts the tickets in the caller's cart, if it exists and this node leads its event.
+async fn cart_size(admin: &Admin, by: &Operator, other: &OtherEvent) -> Option<u32> {
+    let id = HoldId(requests::id("hold_id", &other.hold_id).ok()?);
+    let partner = seller(by).0;
+    let size = admin.report(other.event_id, move |sale, _| {
+        let hold = sale.hold(id).filter(|hold| hold.partner == partner)?;
+        Some(sale.heads(&hold.seats).seats())
+    });
+    size.await.ok().flatten()
+}
+
 pub async fn quote(
     admin: &Admin,
     by: &Operator,
@@ -152,6 +163,10 @@ pub async fn quote(
     asked: CounterExchange,
 ) -> Answer<CounterQuote> {
     let ask = asked.command(admin, by, (event_id, order), key).await?;
+    let taken = match &asked.other_event {
+        Some(other) => cart_size(admin, by, other).await,
+        None => None,
+    };
     let total = asked.other_event.map(|other| other.total);
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
     let quote = admin.report(event_id, move |sale, now_ms| {
@@ -160,8 +175,16 @@ pub async fn quote(
                 sale.quote_trade_in((order, &ask.places), total, ask.is_overridden, now_ms)
             }
             None => sale.quote_counter_exchange(&ask, now_ms),
-        };
-        quote.map(|quote| CounterQuote::of(sale, order, quote))
+        }?;
+        if let Some(taken) = taken {
+            let mut tickets = sale.tickets(order)?;
+            tickets.retain(|it| ask.places.is_empty() || ask.places.contains(&it.number.place));
+            let given = tickets.len() as u32;
+            if given != taken {
+                return Err(Rejection::ExchangeUneven { given, taken });
+            }
+        }
+        Ok(CounterQuote::of(sale, order, quote))
     });
     quote
         .await?

@@ -140,6 +140,7 @@ impl OrderReceipt {
             tendered: entry.tender.tendered,
             is_credit: is_credit(entry),
         });
+        let payments = payments.chain(refunded_elsewhere(sale, order));
         Some(OrderReceipt {
             number,
             placed_at: moment_text(sale.order(order)?.placed_at_ms),
@@ -154,6 +155,22 @@ impl OrderReceipt {
             ..OrderReceipt::default()
         })
     }
+}
+
+/// Sums the refunds of a counter's order that are no longer owed but left no till. It has the date of the last refund.
+fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
+    sale.till_entries(order).next()?;
+    let mut refunds = sale.at_partner(order);
+    refunds.retain(|(_, amount)| *amount < 0);
+    let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
+    let paid_out: i64 = sale.till_entries(order).map(|it| it.amount.min(0)).sum();
+    Some(ReceiptPayment {
+        at: moment_text(refunds.last()?.0),
+        method: PaymentMethod::Other,
+        amount: (refunded - paid_out + sale.debt(Creditor::Buyer { order })).min(0),
+        tendered: 0,
+        is_credit: false,
+    })
 }
 
 /// `order` is the order's number, counted from 0. Tax has no line.

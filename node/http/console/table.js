@@ -60,7 +60,9 @@ export function reportTable(report, caption, { names, first } = {}) {
   const columns = report.columns.filter(({ name }) => (names ? names.includes(name) : !hidden.includes(name)));
   const headings = columns.map(({ name, kind }) => (kind === "text" || kind === "moment" ? "" : "#") + word("column", name));
   /** @param {Record<string, any>} record */
-  const cells = (record) => columns.map((column) => cell(column, record, report.about.zone));
+  const cells = (record) => columns.map((column) =>
+    // The report has one state for every order without tickets.
+    (report.about.report === "orders" && column.name === "state" && record.state === "cancelled" ? badge(t("orders.ended")) : cell(column, record, report.about.zone)));
   const rows = records(report).map((record) => (first ? [first(record), ...cells(record).slice(1)] : cells(record)));
   const totals = cells(records(report, [report.totals])[0]);
   const isSummed = totals.some((total) => total !== null) && !report.next_page;

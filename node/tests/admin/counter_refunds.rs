@@ -121,6 +121,18 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     assert_eq!(manager.post(&route, full(" "))["reason"], "BAD_REQUEST");
     manager.post(&route, full("Ada is ill"));
     assert_eq!(money(&order), [4_500, 1_500]);
+    let payments = || {
+        let receipt = house.done("GET", &format!("{order}/receipt"), "");
+        let listed = receipt["payments"].as_array().unwrap();
+        Vec::from_iter(listed.iter().map(|it| it["amount"].as_i64().unwrap()))
+    };
+    assert_eq!(payments(), [9_000, -3_000]);
+    house.done(
+        "POST",
+        &format!("{order}/refund-paid"),
+        r#"{"amount": "15.00"}"#,
+    );
+    assert_eq!(payments(), [9_000, -3_000, -1_500]);
     manager.post(
         &format!("{order}/take-back"),
         json!({ "reason": "Ada is away" }),
@@ -188,6 +200,11 @@ fn clerk_exchanges_for_a_house_seat_and_for_another_date() {
     assert_eq!(
         clerk.post(&format!("{route}/quote"), to(saturday, 3_000))["difference"],
         200
+    );
+    let pair = json!({ "event_id": saturday, "hold_id": clerk.hold(saturday, 2)["hold_id"], "total": 6_000 });
+    assert_eq!(
+        clerk.post(&format!("{route}/quote"), json!({ "other_event": pair }))["reason"],
+        "EXCHANGE_UNEVEN"
     );
     let rebooked = order_path(saturday, &clerk.post(&route, to(saturday, 3_000)));
     assert_eq!(

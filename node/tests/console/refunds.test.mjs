@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { go, inspect, press, rig, tab } from "./browser.mjs";
 import { until } from "./node.mjs";
+import { smtpServer } from "./smtp.mjs";
 
 const PRICES = 'currency = "EUR"\ntype = { id = "adult" }\nprices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }';
 const HALF = '[returns]\nrefund_tiers = [{ before = "1 h", percent = 50 }]\n';
@@ -92,6 +93,8 @@ test("an exchange for another date happens once although its answer is lost", as
   assert.deepEqual([(await seats(friday)).sold, (await seats(saturday)).sold], [0, 2]);
   await page.goBack();
   await page.locator(".badge", { hasText: "Exchanged" }).waitFor();
+  await go(page, `#/events/${friday}/orders`);
+  await page.locator(".badge", { hasText: "Cancelled or exchanged" }).waitFor();
 });
 
 test("a refusal is explained in Chinese, and an abandoned exchange releases its seats", async (t) => {
@@ -152,4 +155,16 @@ test("a performance in another currency is refused before any amount is shown", 
   await press(page, "Exchange");
   await page.getByRole("dialog").getByLabel("Performance").selectOption(String(abroad));
   await page.getByText("not sold in the order's currency").waitFor();
+});
+
+test("the email of a date exchange says that the old tickets are void, and what was paid", async (t) => {
+  const { port, messages } = await smtpServer(t);
+  await rig.node.call("PUT", "/v1/mail-server?organiser=Opera", { host: "127.0.0.1", port, security: "none", sender: "office@opera.example" });
+  const [old, event_id] = [await show("Lulu", 30), await show("Wozzeck", 31)];
+  const { order_id } = await rig.node.sell(old, 1, { email: "ada@buyer.example" });
+  const { hold_id, price } = await rig.node.call("POST", `/v1/events/${event_id}/counter/holds`, { lines: [{ quantity: 1 }] });
+  await rig.node.call("POST", `/v1/events/${old}/orders/${order_id}/exchange`, { other_event: { event_id, hold_id, total: price.total } });
+  const email = await until("the email arrives", async () => messages.map((message) => message.replaceAll("=\r\n", "")).find((text) => text.includes("Wozzeck")));
+  assert.match(email, /gave back are no longer valid/);
+  assert.match(email, /including any fee: 2\.00 EUR/);
 });

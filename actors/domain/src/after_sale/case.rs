@@ -42,7 +42,8 @@ pub struct Case {
     pub imported: Option<Box<Posted>>,
     /// The payments at a counter, oldest first.
     pub till: Vec<TillEntry>,
-    /// What counters other than its partner's have taken for the order. An exchange inherits it.
+    /// What counters other than its partner's have taken for the order, unless the partner had collected a part itself.
+    /// An exchange inherits it.
     pub taken_elsewhere: i64,
     /// The exchanges for tickets of other events.
     pub rebooked: Vec<super::Rebooked>,

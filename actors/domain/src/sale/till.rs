@@ -1,6 +1,6 @@
 //! Writes and reads till entries. Their amounts are measured, not passed in, so they cannot differ from the ledger.
 
-use crate::after_sale::Creditor;
+use crate::after_sale::{Creditor, Source};
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::price::sum;
@@ -101,7 +101,12 @@ impl Sale {
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
             self.change_case(order, |case| {
-                case.taken_elsewhere = case.taken_elsewhere.saturating_add(amount.max(0))
+                let taken = case.taken_elsewhere.saturating_add(amount.max(0));
+                let direct = case.funds.iter().filter(|it| it.source == Source::Partner);
+                // A partner that collected a part itself pays the refunds that it requests, so no counter owes them.
+                if sum(direct.map(|fund| fund.amount)) <= taken {
+                    case.taken_elsewhere = taken;
+                }
             });
         }
     }

@@ -80,7 +80,7 @@ export async function open(page) {
   }
   const choices = found.columns.slice(1).filter(({ name }) => name !== "event" && name !== "starts_at").map(({ name }) => check(word("column", name), name, names.includes(name)));
   const columns = h("details", { onchange: choose }, h("summary", {}, t("orders.columns")), bar(choices));
-  const states = [["", t("orders.any")], ...["paid", "cancelled"].map((state) => [state, word("state", state)])];
+  const states = [["", t("orders.any")], ["paid", word("state", "paid")], ["cancelled", t("orders.ended")]];
   show();
   return [
     filterForm(href,

@@ -10,6 +10,7 @@ use domain::ids::OrderId;
 use domain::order::Order;
 use domain::policy::RefundTier;
 use domain::rejection::{Phase, Rejection};
+use domain::till::{Method, Purpose};
 use domain::vault::Envelope;
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::prices::price_message;
@@ -300,8 +301,23 @@ fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
         None if sale.season(order.id).is_some() => Occasion::Issued(IssueReason::Season),
+        None if rebooking_credit(sale, order.id).is_some() => {
+            Occasion::Issued(IssueReason::Exchange)
+        }
         None => Occasion::Confirmation,
     }
+}
+
+/// Returns the value of the old tickets if the order was paid for in an exchange from another event.
+fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
+    let case = sale.case(order).filter(|it| it.chosen_at_ms.is_none())?;
+    let first = case.till.first()?;
+    let credit = if first.tender.method == Method::Other {
+        first.amount
+    } else {
+        0
+    };
+    (first.purpose == Purpose::Exchange && first.amount > 0).then_some(credit)
 }
 
 fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
@@ -397,8 +413,9 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
             .case(order.id)
             .and_then(|case| Some(case.at_partner.first()?.1.max(0))),
     };
+    let credit = rebooking_credit(sale, order.id).unwrap_or(0);
     Some(Bill {
-        for_exchange: charged.filter(|_| is_exchange).unwrap_or(0),
+        for_exchange: charged.filter(|_| is_exchange).map_or(0, |it| it - credit),
         currency: price.currency,
         tickets: lines,
         fees: price

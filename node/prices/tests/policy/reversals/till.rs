@@ -77,3 +77,32 @@ fn counter_owes_what_it_took_when_the_shop_exchanges_and_refunds_the_order() {
             .all(|(account, _)| *account != Account::Partner { partner: PARTNER })
     );
 }
+
+#[test]
+fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order() {
+    let mut shop = Shop::new(
+        "returns = { refund_tiers = { before = 0, percent = 10 }, exchange = { before = 0 } }",
+    );
+    let (old, order) = (buy_in_cash(&mut shop, 1, ""), OrderId(shop.fresh()));
+    let ask = Box::new(domain::command::CounterExchange {
+        order: old,
+        places: Vec::new(),
+        new_order: order,
+        seats: vec![SeatRun {
+            section: 1,
+            first: 0,
+            count: 1,
+        }],
+        takes_house_seats: false,
+        is_overridden: false,
+        difference: None,
+        payment: charge().reference,
+        note: None,
+        tender: Tender::default(),
+    });
+    shop.serve(Service::ExchangeAtCounter { ask }).unwrap();
+    let upgrade = shop.sale.till_entries(order).next().unwrap().amount;
+    shop.give_back(order, &[]).unwrap();
+    assert!((1..=upgrade).contains(&shop.sale.reversals(order)[0].by_partner));
+    assert_eq!(shop.sale.debt(Creditor::Buyer { order }), 0);
+}
