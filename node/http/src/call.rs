@@ -17,8 +17,8 @@ use bytes::{Bytes, BytesMut};
 use cluster::author;
 use cluster::components::Certified;
 use domain::ids::{HoldId, IdempotencyKey, OrderId};
-use futures::StreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
+use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_admin::{Admin, Subject};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -473,6 +473,10 @@ impl Call {
             .spawn(async move { forward.send(&address, hop).await })
             .await
             .unwrap_or_else(|error| Err(HopFailure::BrokeOff(error.to_string())));
+        let unreachable = |failure: HopFailure| {
+            Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"))
+                .with("node_id", node)
+        };
         match sent {
             Ok(passed) => {
                 let status = actix_web::http::StatusCode::from_u16(passed.status)
@@ -484,14 +488,25 @@ impl Call {
                         response.insert_header((name, value));
                     }
                 }
-                Ok(response.streaming(passed.into_stream()))
+                if passed.status != 404 {
+                    return Ok(response.streaming(passed.into_stream()));
+                }
+                let parts: Vec<Bytes> = passed
+                    .into_stream()
+                    .try_collect()
+                    .await
+                    .map_err(unreachable)?;
+                let body = parts.concat();
+                // This node has the route, so a leader without it runs an older version.
+                if serde_json::from_slice::<Problem>(&body)
+                    .is_ok_and(|problem| problem.is(Reason::UnknownPath))
+                {
+                    self.app.admin.must_have_reached(cluster::level::HIGHEST)?;
+                }
+                Ok(response.body(body))
             }
             Err(HopFailure::BrokeOff(_)) if self.changes_something() => Err(self.unknown()),
-            Err(failure) => Err(Problem::new(
-                Reason::NodeUnreachable,
-                format!("node {node} {failure}"),
-            )
-            .with("node_id", node)),
+            Err(failure) => Err(unreachable(failure)),
         }
     }
 }
