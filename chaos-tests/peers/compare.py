@@ -58,6 +58,7 @@ def find_systems(arguments: argparse.Namespace) -> dict[str, System]:
         "new": lambda: Onsale(arguments.new),
         "old": lambda: Onsale(arguments.old),
         "postgresql": Postgres,
+        "postgresql-standby": lambda: Postgres(has_standby=True),
         "etcd": Etcd,
     }
     if not arguments.old:

@@ -32,6 +32,8 @@ class Etcd:
             pids = [member.process.pid for member in members.values()]
             with closing(Connection(leader, TXN)) as connection:
                 buyers = Buyers(connection, load.concurrency)
+                while not buyers.operations:
+                    buyers.buy_for(1)
                 buyers.buy_for(WARMUP_S)
                 start = reading(pids, time.process_time())
                 buyers.buy_for(load.seconds)

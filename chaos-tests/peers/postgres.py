@@ -1,4 +1,4 @@
-"""One PostgreSQL node without a standby, driven by pgbench."""
+"""One PostgreSQL node, alone or with a synchronous standby, driven by pgbench."""
 
 import os
 import pwd
@@ -6,14 +6,17 @@ import secrets
 import shutil
 import signal
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, ExitStack
 from pathlib import Path
 
 from measure import WARMUP_S, Figures, Load, Operation, Reading, check_stored, cpu_seconds, reading, summarize
-from processes import LOOPBACK, Child, RunError, first_line, free_ports, started, when_ready
+from processes import LOOPBACK, TIMEOUT_S, Child, RunError, first_line, free_ports, started, when_ready
 
 HERE = Path(__file__).resolve().parent
+READING_INTERVAL_S = 0.5
+# pgbench's duration includes connecting, which is slow on a busy machine. Each attempt allows more time for it.
+CONNECTING_S = (4, 16, 64)
 SETTINGS = {
     "listen_addresses": LOOPBACK,
     "unix_socket_directories": "",
@@ -33,13 +36,26 @@ SETTINGS = {
 
 
 class Postgres:
-    def __init__(self) -> None:
+    def __init__(self, *, has_standby: bool = False) -> None:
         self.programs = find_programs()
+        self.has_standby = has_standby
+        # PostgreSQL refuses to run as root.
+        self.user = pwd.getpwnam("nobody") if os.geteuid() == 0 else None
 
     def version(self, folder: Path) -> str:
         return first_line([self.programs / "postgres", "--version"], folder).split()[2]
 
     def run(self, load: Load, folder: Path) -> Figures:
+        for connecting_s in CONNECTING_S:
+            attempt = folder / str(connecting_s)
+            attempt.mkdir()
+            operations, readings = self.sell(Load(connecting_s + WARMUP_S + load.seconds, load.concurrency), attempt)
+            if span := measured_time(operations, readings, load.seconds):
+                return summarize(operations, *span)
+        raise RunError(f"pgbench needed more than {CONNECTING_S[-1]} s to connect; try a lower --concurrency")
+
+    def sell(self, load: Load, folder: Path) -> tuple[list[Operation], list[Reading]]:
+        """Runs the load on fresh servers, and checks what they stored."""
         login = {
             "PGHOST": LOOPBACK,
             "PGPORT": str(free_ports(1)[0]),
@@ -55,61 +71,88 @@ class Postgres:
             with started([self.programs / "psql", *options, *arguments], folder, variables=login) as client:
                 return client.output()
 
-        with self.server(load, folder, login) as server:
-            when_ready(lambda: psql("-c", "SELECT 1"), [server])
+        def require(condition: str) -> None:
+            if psql("-c", f"SELECT {condition}") != "t":
+                raise RunError(f"this is not true: {condition}")
+
+        with ExitStack() as stack:
+            servers = [stack.enter_context(self.primary(load, folder / "primary", login))]
+            when_ready(lambda: require("true"), servers)
+            if self.has_standby:
+                servers.append(stack.enter_context(self.standby(load, folder / "standby", login)))
+                when_ready(
+                    lambda: require("EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')"), servers
+                )
             psql("-f", HERE / "schema.sql")
-            start, stop = self.drive(server, load, folder, login)
+            readings = self.drive(servers, load, folder, login)
             operations = list(logged_operations(folder))
             check_stored("orders", int(psql("-c", "SELECT count(*) FROM orders")), operations)
             check_stored("sold seats", int(psql("-c", "SELECT count(order_key) FROM holds")), operations)
-        return summarize(operations, start, stop)
+        return operations, readings
 
-    @contextmanager
-    def server(self, load: Load, folder: Path, login: dict[str, str]) -> Iterator[Child]:
+    def primary(self, load: Load, home: Path, login: dict[str, str]) -> AbstractContextManager[Child]:
         """Creates a database and runs a server on it."""
-        home = folder / "server"
-        home.mkdir(mode=0o700)
+        self.create_home(home)
         password = home / "password"
         password.write_text(login["PGPASSWORD"])
-        # PostgreSQL refuses to run as root.
-        user = pwd.getpwnam("nobody") if os.geteuid() == 0 else None
-        if user:
-            folder.chmod(0o711)
-            for path in (password, home):
-                os.chown(path, user.pw_uid, user.pw_gid)
-        data = f"-D{home / 'data'}"
+        password.chmod(0o644)
         options = [f"--username={login['PGUSER']}", f"--pwfile={password}", "--auth=scram-sha-256"]
-        with started([self.programs / "initdb", data, *options], folder, user=user) as initdb:
+        with started([self.programs / "initdb", "-Ddata", *options], home, user=self.user) as initdb:
             initdb.output()
-        settings = {**SETTINGS, "port": login["PGPORT"], "max_connections": str(load.concurrency + 10)}
-        command = [str(self.programs / "postgres"), data, *(f"--{key}={value}" for key, value in settings.items())]
-        with started(command, folder, user=user, stop_signal=signal.SIGQUIT) as server:
-            yield server
+        return self.server(load, home, port=login["PGPORT"], synchronous_standby_names="*" if self.has_standby else "")
 
-    def drive(self, server: Child, load: Load, folder: Path, login: dict[str, str]) -> tuple[Reading, Reading]:
-        """Runs pgbench and returns the readings at both ends of the measured time."""
+    def standby(self, load: Load, home: Path, login: dict[str, str]) -> AbstractContextManager[Child]:
+        """Copies the primary and runs a server that follows it."""
+        self.create_home(home)
+        command = [str(self.programs / "pg_basebackup"), "-Ddata", "--write-recovery-conf", "--checkpoint=fast"]
+        with started(command, home, variables=login, user=self.user) as copy:
+            copy.output()
+        return self.server(load, home, port=str(free_ports(1)[0]))
+
+    def create_home(self, home: Path) -> None:
+        home.mkdir(mode=0o700)
+        if self.user:
+            for parent in home.parents[:2]:
+                parent.chmod(0o711)
+            os.chown(home, self.user.pw_uid, self.user.pw_gid)
+
+    def server(self, load: Load, home: Path, **own: str) -> AbstractContextManager[Child]:
+        settings = {**SETTINGS, **own, "max_connections": str(load.concurrency + 10)}
+        command = [str(self.programs / "postgres"), "-Ddata", *(f"--{key}={value}" for key, value in settings.items())]
+        return started(command, home, user=self.user, stop_signal=signal.SIGQUIT)
+
+    def drive(self, servers: Sequence[Child], load: Load, folder: Path, login: dict[str, str]) -> list[Reading]:
+        """Runs pgbench, and takes readings until it ends."""
         options = [
             f"--file={HERE / 'operation.sql'}",
             "--protocol=prepared",
             "--no-vacuum",
             f"--client={load.concurrency}",
             f"--jobs={max(1, len(os.sched_getaffinity(0)) // 2)}",
-            # The extra second keeps the load running during the last reading.
-            f"--time={WARMUP_S + load.seconds + 1}",
+            f"--time={load.seconds}",
             "--define=turn=0",
             f"--define=clients={load.concurrency}",
             "--log",
         ]
+        pids = [server.process.pid for server in servers]
+        readings = []
+        deadline = time.monotonic() + load.seconds + TIMEOUT_S
         with started([self.programs / "pgbench", *options], folder, variables=login) as pgbench:
-
-            def reading_after(seconds: int) -> Reading:
-                time.sleep(seconds)
-                pgbench.check_running()
-                return reading([server.process.pid], cpu_seconds([pgbench.process.pid]))
-
-            readings = reading_after(WARMUP_S), reading_after(load.seconds)
+            while pgbench.process.poll() is None and time.monotonic() < deadline:
+                readings.append(reading(pids, cpu_seconds([pgbench.process.pid])))
+                time.sleep(READING_INTERVAL_S)
             pgbench.output()
         return readings
+
+
+def measured_time(
+    operations: Sequence[Operation], readings: Sequence[Reading], seconds: int
+) -> tuple[Reading, Reading] | None:
+    """Returns the first readings after the warm-up that span `seconds` of load, if it lasted that long."""
+    ends = [operation.ended_at for operation in operations]
+    first, last = min(ends, default=0), max(ends, default=0)
+    loaded = [each for each in readings if first + WARMUP_S <= each.at <= last]
+    return next(((loaded[0], stop) for stop in loaded if stop.at >= loaded[0].at + seconds), None)
 
 
 def find_programs() -> Path:

@@ -10,6 +10,7 @@ LABELS = {
     "new": "Onsale NEW, 3 nodes",
     "old": "Onsale OLD, 3 nodes",
     "postgresql": "PostgreSQL, 1 node",
+    "postgresql-standby": "PostgreSQL, synchronous standby",
     "etcd": "etcd, 3 members",
 }
 COLUMNS = ["operations/s", "p50 ms", "p99 ms", "server CPU µs/op", "load CPU µs/op", "NEW's operations/s ÷ this"]
