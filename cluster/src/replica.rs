@@ -7,6 +7,7 @@ mod barriers;
 mod batcher;
 mod candidacy;
 pub(crate) mod digests;
+mod failover;
 mod handle;
 mod leadership;
 mod outstanding;

@@ -3,6 +3,7 @@
 //! killing it kills every task at once, as the end of a process does.
 
 mod digests;
+mod failover;
 mod folders;
 mod full_disk;
 mod hand_over;

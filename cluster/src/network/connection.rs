@@ -44,6 +44,7 @@ pub(crate) struct Connection {
     next: AtomicU64,
     closed: AtomicBool,
     close: Notify,
+    ended: Notify,
     pub(crate) limit: Duration,
 }
 
@@ -81,6 +82,7 @@ impl Connection {
             next: AtomicU64::new(1),
             closed: AtomicBool::new(false),
             close: Notify::new(),
+            ended: Notify::new(),
             limit,
         });
         // Reads only: nothing here calls into Raft.
@@ -90,6 +92,13 @@ impl Connection {
 
     pub(crate) fn is_closed(&self) -> bool {
         self.closed.load(Ordering::Acquire)
+    }
+
+    pub(crate) async fn until_closed(&self) {
+        let ended = self.ended.notified();
+        if !self.is_closed() {
+            ended.await;
+        }
     }
 
     /// Gives the connection up: everybody who waits on it is told.
@@ -180,6 +189,7 @@ impl Connection {
             }
         }
         self.closed.store(true, Ordering::Release);
+        self.ended.notify_waiters();
         let mut waiting = self.lock();
         // Dropping the senders tells everybody.
         *waiting = Waiting {

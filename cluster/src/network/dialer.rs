@@ -55,6 +55,12 @@ impl Dialer {
         }
     }
 
+    /// Returns whether the host answers that nothing listens at this address.
+    pub(crate) async fn is_refused(&self, address: &str) -> bool {
+        let dialled = tokio::time::timeout(self.limit, self.net.dial(address)).await;
+        matches!(dialled, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
+    }
+
     /// A channel that connects when first used and again whenever it must.
     pub(crate) fn lazy(&self, address: Address) -> Channel {
         self.endpoint()

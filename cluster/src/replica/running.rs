@@ -20,6 +20,7 @@ use super::adapter::{Adapter, Progress};
 use super::batcher::Batcher;
 use super::candidacy::Candidacy;
 use super::digests::Digests;
+use super::failover::Failover;
 use super::handle::Handle;
 use super::leadership::Watch;
 use super::outstanding::Outstanding;
@@ -165,6 +166,14 @@ pub(crate) async fn start<R: AsyncRuntime>(
     // Ends with the watch, and answers who still waits.
     components.spawn(batcher.run(queues.proposals));
     let proving = components.spawn(barriers);
+    let failover = Failover {
+        group,
+        raft: raft.clone(),
+        peers: starting.peers.clone(),
+        candidacy: candidacy.clone(),
+        heartbeat: config.heartbeat(),
+    };
+    components.spawn(failover.run());
     Ok(Arc::new(Running {
         group,
         node,

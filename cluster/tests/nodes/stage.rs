@@ -30,7 +30,7 @@ pub struct Stage {
     pub nodes: BTreeMap<NodeId, Node>,
     /// Nodes up to this number are configured as founders.
     pub founders: u64,
-    configure: fn(&mut Config),
+    pub configure: fn(&mut Config),
     runtime: Seam,
     incarnations: u64,
 }

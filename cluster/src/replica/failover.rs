@@ -1,0 +1,106 @@
+//! Holds an election at once when the leader's process has ended, instead of waiting for the election timeout.
+//!
+//! The evidence is that the leader's host refuses connections. A slow or cut link only times out, so it starts nothing
+//! here. A mistaken follower is harmless: it needs the pre-votes of a majority, and no read relies on the lease.
+
+use std::sync::Arc;
+
+use openraft::async_runtime::WatchReceiver;
+use openraft::metrics::RaftServerMetrics;
+use openraft::raft::TransferLeaderRequest;
+use openraft::{AsyncRuntime, ServerState};
+use tokio::time::{Duration, sleep};
+
+use super::adapter::Adapter;
+use super::candidacy::Candidacy;
+use crate::folder::Name;
+use crate::network::peers::{PeerLink, Peers};
+use crate::types::{GroupId, Types};
+
+/// Pre-votes that a follower starts. The first may reach the others before they have noticed.
+const ATTEMPTS: usize = 3;
+
+pub(super) struct Failover<R: AsyncRuntime> {
+    pub(super) group: GroupId,
+    pub(super) raft: openraft::Raft<Types<R>, Adapter>,
+    pub(super) peers: Arc<Peers>,
+    pub(super) candidacy: Arc<Candidacy>,
+    pub(super) heartbeat: Duration,
+}
+
+impl<R: AsyncRuntime> Failover<R> {
+    /// Runs until the replica stops. Each change of vote or membership starts the watch again.
+    pub(super) async fn run(self) {
+        let mut server = self.raft.server_metrics();
+        loop {
+            let seen = server.borrow_watched().clone();
+            let changed = tokio::select! {
+                biased;
+                changed = server.changed() => changed,
+                _ = self.watch(seen) => server.changed().await,
+            };
+            if changed.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Returns `None` if this replica follows no leader, or has stopped.
+    async fn watch(&self, seen: RaftServerMetrics<Types<R>>) -> Option<()> {
+        let is_follower = seen.state == ServerState::Follower;
+        let leader = seen
+            .current_leader
+            .filter(|id| is_follower && *id != seen.id)?;
+        let members = seen.membership_config.membership();
+        let peer = members.get_node(&leader)?;
+        let followers: Vec<_> = members.voter_ids().filter(|id| *id != leader).collect();
+        let position = followers.iter().position(|id| *id == seen.id)?;
+        let name = Name {
+            node: leader,
+            life: peer.life,
+        };
+        self.until_refused(&self.peers.link(name, &peer.address))
+            .await;
+        tracing::info!(group = self.group, leader, "the leader refuses connections");
+
+        // A transfer to any other node ends the lease, during which this replica would neither vote nor stand.
+        let end_lease = TransferLeaderRequest::new(seen.vote, leader, None);
+        self.raft
+            .handle_transfer_leader(end_lease)
+            .await
+            .ok()?
+            .ok()?;
+
+        // Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
+        let turn = self.heartbeat / 2;
+        let turns = u32::try_from(followers.len()).ok()?;
+        let own = (u32::try_from(position).ok()? + self.group) % turns;
+        sleep(turn / 4 + turn * own).await;
+        for _ in 0..ATTEMPTS {
+            if self.candidacy.may_stand() {
+                self.raft.trigger().elect(true).await.ok()?;
+            }
+            sleep(turn * turns).await;
+        }
+        Some(())
+    }
+
+    async fn until_refused(&self, link: &PeerLink) {
+        loop {
+            if let Ok(connection) = link.control.connection_or_delay().await {
+                connection.until_closed().await;
+            }
+            // A process that ends may close its listener a moment after its connections.
+            sleep(self.heartbeat / 10).await;
+            if self
+                .peers
+                .dialing
+                .dialer
+                .is_refused(&link.address.get())
+                .await
+            {
+                return;
+            }
+        }
+    }
+}
