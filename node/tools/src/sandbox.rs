@@ -33,9 +33,14 @@ Add the sandbox under [payment] in the node configuration, as shown in config/de
 in memory only. To pay, open the payment page in a browser, or POST `do=pay` or `do=give-up` to the same URL.
 
 To inject faults while it runs, use GET and PUT on /v1/switches with the secret as a bearer token. `is_down` \
-simulates an outage. The other switches are fractions from 0 to 1: `misbehave` (unreliable webhooks), `short` \
+simulates an outage, and `rate_limited` is the number of coming requests that get HTTP 429. The other switches are fractions from 0 to 1: `misbehave` (unreliable webhooks), `short` \
 (payments one cent short), `twice` (double charges), `refund_fails` (refunds that fail immediately) and \
 `refund_returns` (refunds that fail later).
+
+To start a bank debit, POST `do=debit` to the payment page. To act as the bank or the provider's dashboard, POST \
+JSON below `/v1/payments/PAYMENT`: `true` or `false` to `/debit` clears or fails the debit, an amount in minor units to \
+`/refund` refunds it, and `\"open\"`, `\"won\"` or `\"lost\"` to `/dispute` opens or decides a dispute. Add `?amount=N` \
+to dispute or lose only a part.
 
 GET /v1/statement returns all transactions as CSV.")]
 pub struct Args {
@@ -136,6 +141,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 .route(
                     &format!("{PAYMENTS}/{{payment}}/dispute"),
                     post().to(api::dispute),
+                )
+                .route(
+                    &format!("{PAYMENTS}/{{payment}}/debit"),
+                    post().to(api::end_debit),
+                )
+                .route(
+                    &format!("{PAYMENTS}/{{payment}}/refund"),
+                    post().to(api::refund_outside),
                 )
                 .route(REFUNDS, post().to(api::refund))
                 .route("/v1/switches", get().to(api::switches))

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 use onsale::config::Config;
 use onsale_engine::providers::ProviderConfig;
+use serde_json::Value;
 
 use super::process::Process;
 use super::{Local, ports, secret};
@@ -121,12 +122,28 @@ impl Running {
 
     /// Has a payment's dispute be `open`, `won` or `lost`.
     pub fn dispute(&self, payment: &str, state: &str) -> anyhow::Result<()> {
+        self.call(
+            "POST",
+            &format!("payments/{payment}/dispute"),
+            &state.into(),
+        )
+        .map(drop)
+    }
+
+    /// Calls a route of its API below `/v1`.
+    pub fn call(&self, method: &str, route: &str, body: &Value) -> anyhow::Result<Value> {
         let Provider { address, secret } = &self.provider;
-        sandbox_api()
-            .post(format!("http://{address}/v1/payments/{payment}/dispute"))
+        let request = ureq::http::Request::builder()
+            .method(method)
+            .uri(format!("http://{address}/v1/{route}"))
             .header("authorization", format!("Bearer {secret}"))
-            .send_json(state)?;
-        Ok(())
+            .header("content-type", "application/json");
+        let mut answer = if body.is_null() {
+            sandbox_api().run(request.body(())?)?
+        } else {
+            sandbox_api().run(request.body(body.to_string())?)?
+        };
+        Ok(answer.body_mut().read_json()?)
     }
 
     pub fn statement_file(&self) -> anyhow::Result<String> {
@@ -165,11 +182,16 @@ fn row(line: &str) -> anyhow::Result<Row> {
 
 /// Presses the button on a payment page. Whether money was taken, the order says.
 pub fn press(page: &str) -> anyhow::Result<()> {
+    submit(page, "do=pay")
+}
+
+/// Posts a form to a payment page.
+pub fn submit(page: &str, form: &str) -> anyhow::Result<()> {
     let options = outbound::Options {
         timeout: Some(Duration::from_secs(10)),
         ..Default::default()
     };
     let agent = outbound::agent(outbound::Destination::PaymentPage, options);
-    agent.post(page).send("do=pay")?;
+    agent.post(page).send(form)?;
     Ok(())
 }

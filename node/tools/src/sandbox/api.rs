@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use actix_web::http::header::AUTHORIZATION;
-use actix_web::web::{Data, Json, Path};
+use actix_web::web::{Data, Json, Path, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use payments::sandbox::{AskRefund, DisputeState, RefundState, Standing};
 use serde_json::json;
 
+use super::books::{Books, Way};
 use super::{Desk, Switches};
 
 /// A refund that does not arrive comes back after this.
@@ -26,10 +27,15 @@ fn check(request: &HttpRequest, desk: &Desk) -> Result<(), HttpResponse> {
 
 fn check_up(request: &HttpRequest, desk: &Desk) -> Result<(), HttpResponse> {
     check(request, desk)?;
-    match desk.books().switches.is_down {
-        true => Err(HttpResponse::ServiceUnavailable().finish()),
-        false => Ok(()),
+    let switches = &mut desk.books().switches;
+    if switches.is_down {
+        return Err(HttpResponse::ServiceUnavailable().finish());
     }
+    if switches.rate_limited > 0 {
+        switches.rate_limited -= 1;
+        return Err(HttpResponse::TooManyRequests().finish());
+    }
+    Ok(())
 }
 
 pub async fn stands(request: HttpRequest, desk: Data<Desk>, payment: Path<String>) -> HttpResponse {
@@ -66,22 +72,64 @@ pub async fn refund(request: HttpRequest, desk: Data<Desk>, ask: Json<AskRefund>
     HttpResponse::Ok().json(standing)
 }
 
+#[derive(serde::Deserialize)]
+pub struct Part {
+    amount: Option<std::num::NonZeroU32>,
+}
+
 /// Plays the buyer's bank. The body is `"open"`, `"won"` or `"lost"`.
 pub async fn dispute(
     request: HttpRequest,
     desk: Data<Desk>,
     payment: Path<String>,
     state: Json<DisputeState>,
+    part: Query<Part>,
 ) -> HttpResponse {
-    if let Err(refused) = check(&request, &desk) {
+    let most = part.amount.map_or(i64::MAX, |amount| amount.get().into());
+    let missing = format!("{payment} has no charge");
+    change(&request, &desk, &missing, |books| {
+        books.dispute(&payment, *state, most)
+    })
+}
+
+pub async fn end_debit(
+    request: HttpRequest,
+    desk: Data<Desk>,
+    payment: Path<String>,
+    clears: Json<bool>,
+) -> HttpResponse {
+    let missing = format!("{payment} has no pending debit");
+    change(&request, &desk, &missing, |books| {
+        books.end_debit(&payment, *clears)
+    })
+}
+
+pub async fn refund_outside(
+    request: HttpRequest,
+    desk: Data<Desk>,
+    payment: Path<String>,
+    amount: Json<i64>,
+) -> HttpResponse {
+    let missing = format!("{payment} has no charge from which {amount} can be refunded");
+    change(&request, &desk, &missing, |books| {
+        books.refund_outside(&payment, *amount)
+    })
+}
+
+/// Makes a change that no node has asked for. Nodes poll such a payment rarely or never, so the webhook must arrive.
+fn change(
+    request: &HttpRequest,
+    desk: &Desk,
+    missing: &str,
+    make: impl FnOnce(&mut Books) -> Option<Standing>,
+) -> HttpResponse {
+    if let Err(refused) = check(request, desk) {
         return refused;
     }
-    let Some(standing) = desk.books().dispute(&payment, *state) else {
-        return HttpResponse::NotFound()
-            .json(json!({ "detail": format!("{payment} has no charge") }));
+    let Some(standing) = make(&mut desk.books()) else {
+        return HttpResponse::NotFound().json(json!({ "detail": missing }));
     };
-    // Nobody asks about a payment that is at rest, so this news must arrive.
-    desk.news.tell(&standing, super::books::Way::Straight);
+    desk.news.tell(&standing, Way::Straight);
     HttpResponse::Ok().json(standing)
 }
 

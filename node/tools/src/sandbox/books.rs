@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use payments::sandbox::{
-    Ask, AskRefund, Charge, Dispute, DisputeState, Refund, RefundState, Standing,
+    Ask, AskRefund, Charge, Dispute, DisputeState, OutsideRefund, Refund, RefundState, Standing,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -14,6 +14,8 @@ use super::Switches;
 pub struct Books {
     pub switches: Switches,
     payments: BTreeMap<String, Standing>,
+    /// The pending debits.
+    debits: BTreeMap<String, Ask>,
     /// Charges so far.
     number: u64,
     draw: StdRng,
@@ -28,6 +30,8 @@ pub enum NotTaken {
     Paid,
     #[error("This payment has expired. You have not been charged.")]
     Over,
+    #[error("A bank debit for this order is pending.")]
+    Pending,
 }
 
 /// What becomes of one piece of news.
@@ -49,6 +53,7 @@ impl Books {
         Books {
             switches,
             payments: BTreeMap::new(),
+            debits: BTreeMap::new(),
             number,
             rows: String::new(),
             draw: StdRng::seed_from_u64(seed),
@@ -65,7 +70,8 @@ impl Books {
         known.unwrap_or_else(|| Standing {
             payment: payment.to_owned(),
             is_open: true,
-            charges: Vec::new(),
+            is_processing: self.debits.contains_key(payment),
+            ..Standing::default()
         })
     }
 
@@ -73,6 +79,7 @@ impl Books {
     pub fn check(&self, ask: &Ask, now_s: u64) -> Result<(), NotTaken> {
         let standing = self.standing(&ask.payment);
         match standing.is_open {
+            _ if standing.is_processing => Err(NotTaken::Pending),
             true if now_s < ask.until_s => Ok(()),
             false if !standing.charges.is_empty() => Err(NotTaken::Paid),
             _ => Err(NotTaken::Over),
@@ -91,8 +98,7 @@ impl Books {
                 id: format!("ch_{:08}", self.number),
                 amount: ask.amount - missing,
                 currency: ask.currency.clone(),
-                refunds: Vec::new(),
-                dispute: None,
+                ..Charge::default()
             };
             note(
                 &mut self.rows,
@@ -108,8 +114,55 @@ impl Books {
         Ok(standing)
     }
 
-    /// Takes no money for it from now on.
+    pub fn start_debit(&mut self, ask: &Ask, now_s: u64) -> Result<Standing, NotTaken> {
+        self.check(ask, now_s)?;
+        self.debits.insert(ask.payment.clone(), ask.clone());
+        Ok(self.standing(&ask.payment))
+    }
+
+    /// Clears or fails a pending debit, however long ago its page expired.
+    pub fn end_debit(&mut self, payment: &str, clears: bool) -> Option<Standing> {
+        let ask = self.debits.remove(payment)?;
+        if clears {
+            return self.pay(&ask, 0).ok();
+        }
+        self.close(payment);
+        self.payments.get_mut(payment)?.refusal = Some("the bank returned the debit".into());
+        Some(self.standing(payment))
+    }
+
+    /// Refunds an amount of a payment's first charge, as staff would in a provider's dashboard.
+    pub fn refund_outside(&mut self, payment: &str, amount: i64) -> Option<Standing> {
+        let charge = self.payments.get_mut(payment)?.charges.first_mut();
+        let charge = charge.filter(|charge| (1..=charge.left()).contains(&amount))?;
+        self.number += 1;
+        let id = format!("re_{:08}", self.number);
+        let row = Charge {
+            id: id.clone(),
+            ..charge.clone()
+        };
+        note(
+            &mut self.rows,
+            "refund",
+            payment,
+            (&row, None),
+            (-amount, 0),
+        );
+        charge.outside.push(OutsideRefund {
+            id,
+            state: RefundState::Done,
+            amount,
+            is_reversal: false,
+            overlaps_dispute: false,
+        });
+        Some(self.standing(payment))
+    }
+
+    /// Takes no money for it from now on, unless a debit is pending.
     pub fn close(&mut self, payment: &str) -> Standing {
+        if self.debits.contains_key(payment) {
+            return self.standing(payment);
+        }
         let standing = Standing {
             is_open: false,
             ..self.standing(payment)
@@ -191,13 +244,14 @@ impl Books {
         format!("time,kind,payment,id,amount,currency,fee\n{}", self.rows)
     }
 
-    /// Opens a dispute about what is left of a payment's first charge, or decides it.
-    pub fn dispute(&mut self, payment: &str, state: DisputeState) -> Option<Standing> {
+    /// Opens a dispute about what is left of a payment's first charge, or decides it. The buyer claims or gets at
+    /// most `most`.
+    pub fn dispute(&mut self, payment: &str, state: DisputeState, most: i64) -> Option<Standing> {
         let standing = self.payments.get_mut(payment)?;
         let charge = standing.charges.first_mut()?;
         let opened = Dispute {
             state: DisputeState::Open,
-            amount: charge.left(),
+            amount: charge.left().min(most),
             fee: DISPUTE_FEE,
         };
         if charge.dispute.is_none() {
@@ -211,14 +265,23 @@ impl Books {
         }
         let known = charge.dispute.unwrap_or(opened);
         if known.state == DisputeState::Open {
-            charge.dispute = Some(Dispute { state, ..known });
-            if state == DisputeState::Won {
+            let (amount, released) = match state {
+                DisputeState::Open => (known.amount, 0),
+                DisputeState::Won => (known.amount, known.amount),
+                DisputeState::Lost => (known.amount.min(most), (known.amount - most).max(0)),
+            };
+            charge.dispute = Some(Dispute {
+                state,
+                amount,
+                ..known
+            });
+            if released > 0 {
                 note(
                     &mut self.rows,
                     "dispute_won",
                     payment,
                     (charge, None),
-                    (known.amount, 0),
+                    (released, 0),
                 );
             }
         }
@@ -282,6 +345,17 @@ mod tests {
                 .statement()
                 .contains("refund,7-01,ch_00000001/0,-500,EUR,0")
         );
+    }
+
+    #[test]
+    fn pending_debit_cannot_be_closed_or_paid_again() {
+        let mut books = Books::new(Switches::default(), 1, 0);
+        books.start_debit(&ask(), 99).unwrap();
+        assert!(books.close("7-01").is_open);
+        assert_eq!(books.pay(&ask(), 99), Err(NotTaken::Pending));
+        let paid = books.end_debit("7-01", true).unwrap();
+        assert!(!paid.is_open && !paid.is_processing && paid.charges.len() == 1);
+        assert_eq!(books.end_debit("7-01", false), None);
     }
 
     #[test]

@@ -18,6 +18,7 @@ const POLICY: &str =
 
 /// Which button was pressed.
 const PAY: &str = "do=pay";
+const DEBIT: &str = "do=debit";
 const GIVE_UP: &str = "do=give-up";
 
 fn read(request: &HttpRequest, desk: &Desk) -> Result<Ask, HttpResponse> {
@@ -70,19 +71,19 @@ pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> Htt
         Ok(ask) => ask,
         Err(refused) => return refused,
     };
-    let gives_up = pressed == GIVE_UP;
-    if !gives_up && pressed != PAY {
-        let why = format!("The request body must be {PAY} or {GIVE_UP}.");
-        return told(
-            StatusCode::BAD_REQUEST,
-            "Payment not made",
-            &why,
-            Some(&ask),
-        );
-    }
-    let paid = match gives_up {
-        true => Ok(desk.books().close(&ask.payment)),
-        false => desk.books().pay(&ask, now_s()),
+    let paid = match pressed.as_str() {
+        PAY => desk.books().pay(&ask, now_s()),
+        DEBIT => desk.books().start_debit(&ask, now_s()),
+        GIVE_UP => Ok(desk.books().close(&ask.payment)),
+        _ => {
+            let why = format!("The request body must be {PAY}, {DEBIT} or {GIVE_UP}.");
+            return told(
+                StatusCode::BAD_REQUEST,
+                "Payment not made",
+                &why,
+                Some(&ask),
+            );
+        }
     };
     let standing = match paid {
         Ok(standing) => standing,
@@ -98,20 +99,13 @@ pub async fn pay(request: HttpRequest, desk: Data<Desk>, pressed: String) -> Htt
             .insert_header((LOCATION, address(&ask.back)))
             .finish();
     }
-    match gives_up {
-        true => told(
-            StatusCode::OK,
-            "Payment cancelled",
-            "You have not been charged.",
-            None,
-        ),
-        false => told(
-            StatusCode::OK,
-            "Paid",
-            &format!("{} for order {}.", price(&ask), ask.payment),
-            None,
-        ),
-    }
+    let sum = format!("{} for order {}.", price(&ask), ask.payment);
+    let (title, what) = match pressed.as_str() {
+        _ if standing.is_processing => ("Debit pending", sum.as_str()),
+        GIVE_UP => ("Payment cancelled", "You have not been charged."),
+        _ => ("Paid", sum.as_str()),
+    };
+    told(StatusCode::OK, title, what, None)
 }
 
 /// A header has no letters beyond ASCII.

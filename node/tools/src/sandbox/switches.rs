@@ -16,6 +16,8 @@ pub struct Switches {
     pub refund_returns: f64,
     /// Nothing is answered or told; buyers go on paying.
     pub is_down: bool,
+    /// The number of coming API requests that get HTTP 429.
+    pub rate_limited: u32,
 }
 
 impl Switches {

@@ -164,9 +164,9 @@ fn lend(command: &mut Command<'_>, to: HoldId) -> bool {
         | Command::RecordRefund { order, .. }
         | Command::ClosePayment { order, .. } => (None, Some(order)),
         Command::Service(service) => match &mut **service {
-            Service::ReturnTickets { order, .. } | Service::JoinGroup { order, .. } => {
-                (None, Some(order))
-            }
+            Service::ReturnTickets { order, .. }
+            | Service::JoinGroup { order, .. }
+            | Service::NotePayment { order, .. } => (None, Some(order)),
             _ => return false,
         },
         _ => return false,
