@@ -26,7 +26,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use crate::fuzz::samples::{self, START_MS};
 use crate::layer1::{Draw, prices};
 
-/// The number of times that each kind of command was carried out.
+/// The number of times that each kind of command was carried out, or a rare case occurred.
 pub type Report = BTreeMap<&'static str, u64>;
 
 const PARTNER: PartnerId = PartnerId(1);

@@ -54,28 +54,57 @@ fn replicas_do_what_the_reference_does() {
     assert_eq!(done.missing(), Vec::<&str>::new(), "never carried out");
 }
 
-#[test]
-fn every_payment_buys_or_goes_back_or_is_listed() {
-    let mut report = money::Report::default();
-    for seed in 0..2_000 {
-        match money::run(seed, 400) {
-            Ok(ran) => report.add(ran),
-            Err(wrong) => panic!("seed {seed}: {wrong}"),
+/// Adds up the reports of some seeds. Fails with the shortest example of each kind of failure.
+fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> money::Report {
+    let (mut report, mut failures) = (money::Report::new(), Vec::new());
+    for seed in 0..seeds {
+        match run(seed) {
+            Ok(ran) => ran
+                .into_iter()
+                .for_each(|(name, times)| *report.entry(name).or_default() += times),
+            Err(wrong) => failures.push(format!("seed {seed}: {wrong}")),
         }
     }
-    let money::Report {
-        paid,
-        late,
-        refunded,
-        unmatched,
-        failed_refunds,
-    } = report;
-    let least = paid
-        .min(late)
-        .min(refunded)
-        .min(unmatched)
-        .min(failed_refunds);
-    assert!(least > 1_000, "{report:?}");
+    let failed = failures.len();
+    let kind = |text: &str| String::from_iter(text.chars().filter(|it| !it.is_numeric()).take(40));
+    failures.sort_by_key(|it| (kind(it), it.len()));
+    failures.dedup_by_key(|it| kind(it));
+    println!("{report:?}");
+    assert_eq!(failed, 0, "{}", failures.join("\n\n"));
+    report
+}
+
+#[test]
+fn every_payment_buys_or_goes_back_or_is_listed() {
+    let report = sum_of(2_000, |seed| money::run(seed, 400));
+    for case in [
+        "paid",
+        "paid late",
+        "refunded",
+        "unmatched",
+        "refund failed later",
+    ] {
+        assert!(report[case] > 1_000, "{case}");
+    }
+    for case in [
+        "partial outside refund",
+        "ended by an outside refund",
+        "outside refund failed",
+        "refund overtaken",
+        "dispute settled in part",
+        "dispute with reversal",
+        "permanent refusal",
+        "refund retried",
+        "refund by hand",
+        "seats kept for a debit",
+        "debit too slow",
+        "debit bounced",
+        "paid by transfer",
+        "money after the end",
+        "rate limit",
+    ] {
+        assert!(report[case] > 100, "{case}");
+    }
 }
 
 #[test]
@@ -127,12 +156,15 @@ fn a_failure_shrinks_to_what_it_needs() {
 
 #[test]
 fn gates_returns_and_books_agree_with_a_naive_list() {
-    let mut report = chaos_tests::after_sale::Report::new();
-    for seed in 0..400 {
-        let ran = chaos_tests::after_sale::run(seed, 300)
-            .unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
-        ran.into_iter()
-            .for_each(|(name, done)| *report.entry(name).or_default() += done);
+    let report = sum_of(400, |seed| chaos_tests::after_sale::run(seed, 300));
+    for case in [
+        "record_outside_refund",
+        "reversal",
+        "dispute settled in part",
+        "note_payment",
+        "record_manual_refund",
+    ] {
+        assert!(report.contains_key(case), "{case}");
     }
     assert!(
         report.len() >= 20 && report.values().all(|done| *done >= 100),

@@ -54,7 +54,14 @@ fn waiting_rooms_keep_their_word() {
 #[ignore = "slow: simulates whole clusters"]
 fn all_money_buys_goes_back_or_is_listed() {
     let output = passes(&["--prices", "--seeds", "8..12"]);
-    for deed in Deed::OF_TICKETS.into_iter().chain([Deed::Sweep]) {
+    for deed in Deed::OF_TICKETS.into_iter().chain([
+        Deed::Sweep,
+        Deed::RateLimit,
+        Deed::RefundOutside,
+        Deed::SettleDispute,
+        Deed::PaySlowly,
+        Deed::Bounce,
+    ]) {
         let never = format!("{} was enabled and NEVER HAPPENED", deed.name());
         assert!(
             output.contains(deed.name()) && !output.contains(&never),

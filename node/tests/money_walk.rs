@@ -37,6 +37,7 @@ rule = [
 /// Partner 1 is the shop. Only partner 2 earns commission, so the shop's account is exactly the cash that it holds.
 const POLICY: &str = r#"
 transfer = "free"
+slow_payments = { keep_seats = "14 days" }
 platform_pays = ["family"]
 referrals = [{ code = "RADIO", partner = 2, percent = 7 }]
 suppliers = [{ partner = 2, sections = ["Section 1"], percent = 33 }]
@@ -51,7 +52,7 @@ exchange = { before = "1 d", fee = "2.50" }
 type Step = fn(&mut Walk<'_>) -> anyhow::Result<()>;
 
 /// Each step with its weight. An error is a refusal, after which the books must be unchanged.
-const STEPS: [(&str, usize, Step); 12] = [
+const STEPS: [(&str, usize, Step); 18] = [
     ("buy", 4, purchases::buy),
     ("voucher", 1, purchases::with_voucher),
     ("season", 1, purchases::season),
@@ -63,6 +64,16 @@ const STEPS: [(&str, usize, Step); 12] = [
     ("goodwill", 1, changes::goodwill),
     ("referral", 1, changes::referral),
     ("dispute", 1, changes::dispute),
+    ("partial dispute", 2, changes::partial_dispute),
+    ("partial outside refund", 2, |walk| {
+        changes::outside_refund(walk, false)
+    }),
+    ("full outside refund", 2, |walk| {
+        changes::outside_refund(walk, true)
+    }),
+    ("debit", 1, |walk| purchases::debit(walk, true)),
+    ("failed debit", 1, |walk| purchases::debit(walk, false)),
+    ("rate limit", 1, purchases::rate_limited_refund),
     ("cancel season", 1, changes::cancel_season),
 ];
 
@@ -72,7 +83,7 @@ struct Order {
     id: Bytes,
     /// An index into `Walk::paid`. An exchange and the parts of a season ticket stay with one buyer.
     buyer: usize,
-    /// The tickets that must be valid. `None` after a lost dispute, until the audit has seen what is left.
+    /// The tickets that must be valid. `None` after money was taken back, until the audit has seen what is left.
     places: Option<Vec<u32>>,
 }
 
@@ -185,7 +196,7 @@ fn run(seeds: Range<u64>, steps: usize) {
 
 #[test]
 fn the_books_agree_after_short_walks() {
-    run(11..13, 75);
+    run(11..13, 100);
 }
 
 #[test]

@@ -31,7 +31,7 @@ impl House {
         let at = self
             .draw
             .random_range(count.saturating_sub(14)..count.max(1));
-        match self.draw.random_range(0..106) {
+        match self.draw.random_range(0..112) {
             _ if count == 0 => self.buy(),
             0..14 => self.buy(),
             14..30 => self.pay(),
@@ -47,6 +47,8 @@ impl House {
             _ if self.sale.level() < 3 => {}
             100..103 => self.goodwill(at),
             103..105 => self.void(at),
+            105..109 => self.refund_outside(),
+            109..111 => self.debit(),
             _ => self.pay_debts(),
         }
     }
@@ -60,8 +62,12 @@ impl House {
             .collect::<Vec<_>>()
             .join("\n")
             .replace("80, fee = 1", &self.percent.to_string());
+        let mut policy = services::policy(&text).expect("is sound");
+        if self.sale.level() >= 3 {
+            policy.slow_payment_ms = 300_000;
+        }
         self.serve(Service::SetPolicy {
-            policy: Arc::new(services::policy(&text).expect("is sound")),
+            policy: Arc::new(policy),
         });
         let (reference, transfer) = (
             self.fresh().to_string(),

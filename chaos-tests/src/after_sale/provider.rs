@@ -1,14 +1,15 @@
-//! The provider's own books: charges, refunds that may fail weeks later, and disputes. It tells everything twice.
+//! The provider's own books: charges, refunds that may fail weeks later or are made in its dashboard, and disputes.
+//! It reports everything twice.
 
 use std::collections::BTreeMap;
 
 use domain::after_sale::Source;
-use domain::command::{Command, PaymentReference, Service};
+use domain::command::{Command, PaymentNote, PaymentReference, Service};
 use domain::ids::OrderId;
 use domain::ledger::Account;
 use domain::price::Word;
 use domain::sale::Due;
-use domain::{ChargeName, Dispute, DisputeStage, Money};
+use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use rand::RngExt as _;
 
 use super::House;
@@ -23,6 +24,8 @@ pub(super) struct Provider {
 struct Taken {
     amount: i64,
     refunds: BTreeMap<u16, i64>,
+    outside: i64,
+    is_reversed: bool,
     dispute: Option<Dispute>,
 }
 
@@ -32,6 +35,7 @@ impl Taken {
             .dispute
             .filter(|dispute| dispute.stage != DisputeStage::Won);
         self.amount
+            - self.outside
             - self.refunds.values().sum::<i64>()
             - disputed.map_or(0, |dispute| dispute.amount)
     }
@@ -68,6 +72,8 @@ impl House {
                 Taken {
                     amount: money.amount,
                     refunds: BTreeMap::new(),
+                    outside: 0,
+                    is_reversed: false,
                     dispute: None,
                 },
             );
@@ -78,6 +84,80 @@ impl House {
                 is_open: false,
             });
             self.placed(order, given);
+        }
+    }
+
+    /// Reports that the money for the newest page is on its way.
+    pub(super) fn debit(&mut self) {
+        if let Some(&(order, ..)) = self.provider.pages.last() {
+            let (provider, note) = (name(), PaymentNote::Pending);
+            self.tell(
+                Service::NotePayment {
+                    order,
+                    provider,
+                    note,
+                }
+                .into(),
+            );
+        }
+    }
+
+    /// Refunds a part of a recent charge, which ends no ticket, or reverses all that is left of it.
+    pub(super) fn refund_outside(&mut self) {
+        let (reference, nth) = (self.fresh().to_string(), self.draw.random_range(0..4));
+        let Some((&order, taken)) = self.provider.taken.iter_mut().rev().nth(nth) else {
+            return;
+        };
+        let is_whole = taken.dispute.is_none() && self.draw.random_bool(0.4);
+        let unpromised = self.sale.payment(order).map_or(0, Payment::left);
+        let (amount, kind) = if is_whole {
+            (taken.left(), OutsideKind::Reversal)
+        } else {
+            (unpromised.min(taken.left()) / 3, OutsideKind::Refund)
+        };
+        if amount == 0 {
+            return;
+        }
+        taken.outside += amount;
+        taken.is_reversed |= is_whole;
+        *self.report.entry("reversal").or_default() += u64::from(is_whole);
+        let mut family = vec![order];
+        family.extend(self.sale.case(order).into_iter().flat_map(|it| &it.heirs));
+        for known in &mut self.tickets {
+            if family.contains(&known.ticket.order) {
+                known.paid = None;
+                known.is_good &= !is_whole || unpromised == 0;
+            }
+        }
+        let refund = OutsideRefund {
+            reference,
+            amount,
+            kind,
+            has_failed: false,
+        };
+        self.tell(
+            Service::RecordOutsideRefund {
+                order,
+                charge: *charge(),
+                refund,
+            }
+            .into(),
+        );
+    }
+
+    /// Has staff pay the refunds that the provider has refused, or that have failed too often.
+    fn refund_by_hand(&mut self) {
+        for order in Vec::from_iter(self.sale.stopped_payments().map(|it| it.order)) {
+            let is_done = self.serve(Service::RecordManualRefund {
+                order,
+                charge: *charge(),
+                amount: 0,
+                reference: String::new(),
+                at_provider: false,
+                force: false,
+            });
+            let is_allowed = !self.provider.taken[&order].is_disputed();
+            self.expect("whether a refund by hand is recorded", is_done, is_allowed);
         }
     }
 
@@ -97,6 +177,7 @@ impl House {
 
     /// Has an old refund fail, and makes those that are due.
     pub(super) fn settle(&mut self) {
+        self.refund_by_hand();
         let nth = self.draw.random_range(0..=self.provider.taken.len());
         let old = self.provider.taken.iter_mut().nth(nth);
         if let Some((order, (number, _))) =
@@ -117,6 +198,20 @@ impl House {
                 ..
             } = due
             {
+                if self.sale.level() >= 3 && self.draw.random_bool(0.1) {
+                    let (charge, reason, request_id) = (*charge(), "too old".into(), String::new());
+                    self.tell(
+                        Service::StopRefund {
+                            order,
+                            charge,
+                            number,
+                            reason,
+                            request_id,
+                        }
+                        .into(),
+                    );
+                    continue;
+                }
                 let taken = self.provider.taken.get_mut(&order).expect("was paid");
                 let is_new =
                     taken.refunds.insert(number, money.amount).is_none() && taken.left() >= 0;
@@ -136,7 +231,7 @@ impl House {
         let mut all = self.provider.taken.iter();
         let open = all.clone().find(|(_, taken)| taken.is_disputed());
         let Some((&order, taken)) =
-            open.or_else(|| all.rfind(|(_, taken)| taken.dispute.is_none()))
+            open.or_else(|| all.rfind(|(_, taken)| taken.dispute.is_none() && !taken.is_reversed))
         else {
             return;
         };
@@ -150,9 +245,13 @@ impl House {
         } else {
             DisputeStage::Lost
         };
-        let dispute = taken
+        let mut dispute = taken
             .dispute
             .map_or(opened, |known| Dispute { stage, ..known });
+        if dispute.stage == DisputeStage::Lost && self.draw.random() {
+            dispute.amount /= 5;
+            *self.report.entry("dispute settled in part").or_default() += 1;
+        }
         for at in 0..self.tickets.len() {
             self.tickets[at].is_good &= dispute.stage != DisputeStage::Lost
                 || !self.pays_for(order, self.tickets[at].ticket.order);
@@ -180,6 +279,7 @@ impl House {
             self.dispute();
         }
         self.settle();
+        self.refund_by_hand();
         let own = self
             .provider
             .taken

@@ -367,7 +367,8 @@ fn of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::counter_refunds())
                     .chain(services::attendance())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
-                    .chain(services::counter_sales()),
+                    .chain(services::counter_sales())
+                    .chain(services::payments()),
             );
             all.filter(|(_, service)| service.kind() == kind)
                 .map(|(turn, service)| (turn, service.into()))

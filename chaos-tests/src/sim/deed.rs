@@ -47,6 +47,12 @@ kinds! {
     NewsLate = "news_late",
     // A node asks, and nobody answers.
     ProviderDown = "provider_down",
+    RateLimit = "rate_limited",
+    RefundOutside = "refunded_outside",
+    SettleDispute = "dispute_settled_in_part",
+    // A debit paid for the seats that were kept for it, or failed.
+    PaySlowly = "debit_paid",
+    Bounce = "debit_bounced",
     // A ticket of the theatre passed a gate, and was refused at another at the same time.
     Enter = "ticket_entered",
     TurnAway = "second_gate_refused",
@@ -81,7 +87,7 @@ impl Deed {
     ];
 
     /// All that may happen where tickets have prices.
-    pub const OF_MONEY: [Deed; 13] = [
+    pub const OF_MONEY: [Deed; 18] = [
         Deed::TakeOff,
         Deed::UseUp,
         Deed::Pay,
@@ -95,6 +101,11 @@ impl Deed {
         Deed::NewsAgain,
         Deed::NewsLate,
         Deed::ProviderDown,
+        Deed::RateLimit,
+        Deed::RefundOutside,
+        Deed::SettleDispute,
+        Deed::PaySlowly,
+        Deed::Bounce,
     ];
 }
 

@@ -1,7 +1,8 @@
 //! The payment provider of the simulated world: a host with books of its own, which nodes call by their own client. It takes
 //! money as buyers bring it, and misbehaves as the seed draws: money comes late, twice, short or in another currency, for an
 //! order that nobody has placed; news come never, late or again and again; refunds fail, at once or long after; for a while
-//! nobody answers. It knows no sale: `verdict::money` compares its books with them.
+//! nobody answers. Debits take their time or bounce, requests meet a rate limit, and money leaves through the dashboard or a
+//! dispute. It knows no sale: `verdict::money` compares its books with them.
 
 mod answers;
 pub mod books;
@@ -26,7 +27,7 @@ use super::components::Links;
 use super::computer::{BEGIN_MS, Now};
 use super::deed::{Counts, Deed};
 use super::http;
-use super::plan::Plan;
+use super::plan::{Plan, THEATRE};
 use super::trace::Trace;
 
 /// The provider's name on the simulated network, and in the nodes' configuration.
@@ -83,6 +84,10 @@ enum Event {
         ask: AskRefund,
         state: RefundState,
     },
+    /// A debit fails.
+    Bounce(PaymentId),
+    /// A dispute is settled for a part of its amount.
+    Settle(PaymentId),
     News(News),
     GoDown,
     ComeBack,
@@ -204,6 +209,21 @@ impl Provider {
         if !desk.books.takes(id) || BEGIN_MS + now_ms >= ask.until_s * 1_000 {
             return Page::Closed;
         }
+        if id.event != THEATRE && desk.rng.random_bool(0.25) && desk.books.start_debit(id) {
+            desk.tell(now_ms, id);
+            let (amount, currency) = (ask.amount, ask.currency);
+            let end = if desk.rng.random_bool(0.7) {
+                Event::Charge {
+                    id,
+                    amount,
+                    currency,
+                }
+            } else {
+                Event::Bounce(id)
+            };
+            desk.plan(now_ms, 1_000..11_000, end);
+            return Page::Paid;
+        }
         let (amount, currency) = match desk.rng.random_range(0..20) {
             0 => (ask.amount - 1, ask.currency),
             1 => (ask.amount, "CHF".to_owned()),
@@ -227,6 +247,20 @@ impl Provider {
         Page::Paid
     }
 
+    /// Refunds all or a part of a payment in the dashboard, or opens a dispute.
+    pub fn take_back(&self, id: PaymentId) {
+        let (now_ms, mut desk) = (self.inner.now.ms(), self.desk());
+        let divisor = desk.rng.random_range(1..=3);
+        if desk.rng.random() {
+            desk.books.open_dispute(id);
+            desk.plan(now_ms, 500..8_000, Event::Settle(id));
+        } else if desk.books.refund_outside(id, divisor) {
+            desk.count(Deed::RefundOutside);
+        }
+        desk.tell(now_ms, id);
+        desk.insist(now_ms, id);
+    }
+
     fn due(&self) -> Vec<Event> {
         let mut desk = self.desk();
         let later = desk.agenda.split_off(&(self.inner.now.ms() + 1, 0));
@@ -244,8 +278,24 @@ impl Provider {
                 currency,
             } => {
                 self.note("charge", format_args!("{id} {amount} {currency}"));
+                let is_debit = desk.books.standing(id).is_processing;
                 desk.take(id, amount, currency);
                 desk.tell(now_ms, id);
+                // Nodes poll a pending debit too rarely for the length of a run.
+                if is_debit {
+                    desk.insist(now_ms, id);
+                }
+            }
+            Event::Bounce(id) => {
+                desk.books.bounce(id);
+                desk.count(Deed::Bounce);
+                desk.insist(now_ms, id);
+            }
+            Event::Settle(id) => {
+                if desk.books.settle_dispute(id) {
+                    desk.count(Deed::SettleDispute);
+                    desk.insist(now_ms, id);
+                }
             }
             Event::Stray => {
                 if desk.is_calm {
@@ -319,8 +369,7 @@ impl Desk {
             id: format!("ch_{}", self.number),
             amount,
             currency,
-            refunds: Vec::new(),
-            dispute: None,
+            ..Charge::default()
         };
         self.books.take(id, charge);
     }
@@ -346,11 +395,10 @@ mod tests {
         books.await_money(id, 2, false);
         for number in 1..=2 {
             let charge = Charge {
-                dispute: None,
                 id: format!("ch_{number}"),
                 amount: 500,
                 currency: "EUR".into(),
-                refunds: Vec::new(),
+                ..Charge::default()
             };
             books.take(id, charge);
         }

@@ -38,8 +38,8 @@ const FIRST: u64 = 1;
 /// Keys of the setup, apart from the buyers'.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
-/// The log level from which on a sale can have prices or a policy.
-const PRICES_LEVEL: u32 = 3;
+/// The log level from which a sale can have every price list and policy.
+const TERMS_LEVEL: u32 = 3;
 const THEATRE_ROWS: usize = 30;
 
 /// Returns the partners' keys.
@@ -144,6 +144,16 @@ fn create(world: &mut World, plan: &Arc<Plan>, sale: u64, group: GroupId) -> Res
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         let list = prices::list(plan, sale)?;
         put_terms(world, sale, || Command::SetPrices(Arc::clone(&list)))?;
+        if sale != THEATRE && !plan.is_rush {
+            put_terms(world, sale, || {
+                // Some debits take longer.
+                let policy = Arc::new(domain::policy::Policy {
+                    slow_payment_ms: 9_000,
+                    ..Default::default()
+                });
+                Service::SetPolicy { policy }.into()
+            })?;
+        }
     } else if sale == inventory::SALE {
         put_terms(world, sale, || {
             let policy = Arc::new(inventory::policy(plan));
@@ -170,8 +180,8 @@ fn put_terms(
         let put = put();
         world.answer(FIRST, STEP_LIMIT, move |hands| async move {
             // Founders raise the level as soon as they have heard of one another.
-            let may_have_prices = hands.cluster.map().log_level() >= PRICES_LEVEL;
-            let key = shop::key(0, PRICES_KEYS + sale);
+            let may_have_prices = hands.cluster.map().log_level() >= TERMS_LEVEL;
+            let key = shop::key(0, PRICES_KEYS + ((put.kind() as u64) << 24) + sale);
             may_have_prices
                 && matches!(
                     decide(&hands, sale, key, put).await,

@@ -5,8 +5,8 @@ use proto::channel::v1 as pb;
 use rand::RngExt as _;
 use serde_json::json;
 
-use super::Walk;
 use super::site::eventually;
+use super::{Order, Walk};
 
 /// The quote must predict the refund, or the refusal.
 pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
@@ -88,22 +88,79 @@ pub fn referral(walk: &mut Walk<'_>) -> Result<()> {
     rpc!(walk.site, AfterSale.describe_order, request).map(drop)
 }
 
-/// Disputes what is left of a card payment, which may since have paid for an exchange or a cancellation fee.
-pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
-    let recent: Vec<_> = walk.orders.iter().rev().take(6).cloned().collect();
-    let (site, order) = (walk.site, walk.pick(&recent)?);
-    let payment = format!("{}-{}", order.event, hex::encode(&order.id));
+/// Picks an undisputed card payment, which may since have paid for an exchange or a cancellation fee. Returns its order,
+/// its ID and what the provider has left of it.
+fn pick_payment(walk: &mut Walk<'_>) -> Result<(Order, String, i64)> {
     walk.await_provider(0);
-    let rows = site.provider.statement().unwrap();
-    let amount: i64 = rows
-        .iter()
-        .filter(|row| row.payment == payment)
-        .map(|row| row.amount)
-        .sum();
+    let rows = walk.site.provider.statement().unwrap();
+    let recent = walk.orders.iter().rev().take(6).filter_map(|order| {
+        let payment = format!("{}-{}", order.event, hex::encode(&order.id));
+        let own = rows.iter().filter(|row| row.payment == payment);
+        let left: i64 = own.map(|row| row.amount).sum();
+        (left > 0 && !walk.disputed.contains(&payment)).then(|| (order.clone(), payment, left))
+    });
+    let recent = Vec::from_iter(recent);
+    walk.pick(&recent)
+}
+
+/// Audits after a payment was taken back. Of a buyer who has made no exchange, no ticket may be left.
+fn audit_loss(walk: &mut Walk<'_>, order: &Order) {
+    let affected = Vec::from_iter(walk.orders.iter_mut().filter(|it| it.buyer == order.buyer));
+    let is_plain = affected.iter().all(|it| it.id == order.id);
+    for other in affected {
+        other.places = is_plain.then(Vec::new);
+    }
+    walk.audit();
+}
+
+/// Refunds in the provider's dashboard. After a partial refund, all tickets stay valid.
+pub fn outside_refund(walk: &mut Walk<'_>, is_full: bool) -> Result<()> {
+    let (site, (order, payment, mut amount)) = (walk.site, pick_payment(walk)?);
+    if !is_full {
+        // Beyond the first event's share, a season ticket's refund would stay in the ledger as an advance.
+        if walk.seasons.contains(&order.id) {
+            amount = amount.min(site.refundable(&order));
+        }
+        ensure!(amount > walk.price_step, "too little is left");
+        amount = walk.random.random_range(1..amount / walk.price_step) * walk.price_step;
+    }
+    print!("{amount} of {}: ", order.route());
+    let route = format!("payments/{payment}/refund");
+    site.provider.call("POST", &route, &json!(amount)).unwrap();
+    if is_full {
+        audit_loss(walk, &order);
+    } else {
+        walk.await_provider(0);
+    }
+    Ok(())
+}
+
+/// Settles a dispute for a fifth of the payment. The tickets end, and the buyer gets the rest.
+pub fn partial_dispute(walk: &mut Walk<'_>) -> Result<()> {
+    let (site, (order, payment, left)) = (walk.site, pick_payment(walk)?);
+    let lost = left / 5 / walk.price_step * walk.price_step;
+    let mut related = walk.orders.iter().filter(|it| it.buyer == order.buyer);
     ensure!(
-        amount > 0 && walk.disputed.insert(payment.clone()),
-        "nothing to dispute"
+        lost > 0 && related.all(|it| site.get(it.event, &it.route())["kept"] == 0),
+        "kept money could not be refunded at the end of the walk"
     );
+    let claimed = walk.pick(&[lost, left])?;
+    print!("{lost} of {claimed} of {}: ", order.route());
+    walk.disputed.insert(payment.clone());
+    for (state, amount, disputed) in [("open", claimed, claimed), ("lost", lost, 0)] {
+        let route = format!("payments/{payment}/dispute?amount={amount}");
+        site.provider.call("POST", &route, &json!(state)).unwrap();
+        walk.await_provider(disputed);
+    }
+    walk.paid[order.buyer] -= lost;
+    audit_loss(walk, &order);
+    Ok(())
+}
+
+/// Disputes all that is left of a payment.
+pub fn dispute(walk: &mut Walk<'_>) -> Result<()> {
+    let (site, (order, payment, amount)) = (walk.site, pick_payment(walk)?);
+    walk.disputed.insert(payment.clone());
     let outcome = walk.pick(&["won", "lost", "lost"])?;
     print!("{amount} of {} {outcome}; meanwhile ", order.route());
     site.provider.dispute(&payment, "open").unwrap();

@@ -6,6 +6,7 @@ use proto::channel::v1 as pb;
 use proto::channel::v1::make_deal_request::Deal;
 use rand::RngExt as _;
 use serde_json::json;
+use tools::local::provider::submit;
 
 use super::site::decimal;
 use super::{Order, Walk};
@@ -100,6 +101,15 @@ impl Walk<'_> {
         }
     }
 
+    fn start_payment(&self, event: u64, hold: Bytes) -> pb::Payment {
+        let started = rpc!(
+            self.site,
+            Payments.start_payment,
+            self.checkout(event, hold)
+        );
+        started.unwrap().payment.unwrap()
+    }
+
     /// Makes a deal and pays the rest by card. Returns the new order and that payment.
     fn deal(&self, event: u64, hold: Bytes, deal: Deal) -> Result<(Bytes, i64)> {
         let request = pb::MakeDealRequest {
@@ -163,6 +173,50 @@ pub fn buy(walk: &mut Walk<'_>) -> Result<()> {
         walk.cash += total;
     }
     walk.record((event_id, id), party.iter().sum(), total, None);
+    Ok(())
+}
+
+/// Pays by bank debit. If it fails, the buyer pays for the same hold by card, and the debit stays over.
+pub fn debit(walk: &mut Walk<'_>, clears: bool) -> Result<()> {
+    use pb::PaymentState::{Over, Paid, Processing};
+    let (site, event, party) = (walk.site, walk.events[0], walk.pick(&PARTIES)?);
+    let (hold, total) = walk.hold(event, party);
+    let debit = walk.start_payment(event, hold.clone());
+    let mut id = debit.order_id.clone();
+    submit(&debit.url, "do=debit").unwrap();
+    let pending = site.await_payment(event, &id, Processing);
+    assert!(pending.pay_until_ms > debit.pay_until_ms + 13 * 86_400_000);
+    walk.await_provider(0);
+    let route = format!("payments/{event}-{}/debit", hex::encode(&id));
+    site.provider.call("POST", &route, &json!(clears)).unwrap();
+    if !clears {
+        assert_ne!(site.await_payment(event, &id, Over).refusal, "");
+        let card = walk.start_payment(event, hold);
+        id = card.order_id.clone();
+        site.pay(event, card);
+        site.await_payment(event, &debit.order_id, Over);
+    }
+    assert_eq!(site.await_payment(event, &id, Paid).amount, total);
+    walk.record((event, id), party.iter().sum(), total, None);
+    Ok(())
+}
+
+/// Buys a ticket, and refunds a part while the provider answers 429.
+pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
+    let (site, event) = (walk.site, walk.events[0]);
+    let (hold, _) = walk.hold(event, [1, 0, 0]);
+    let card = walk.start_payment(event, hold);
+    walk.record(
+        (event, card.order_id.clone()),
+        1,
+        site.pay(event, card),
+        None,
+    );
+    let switches = |method, body| site.provider.call(method, "switches", &body).unwrap();
+    switches("PUT", json!({ "rate_limited": 2 }));
+    site.goodwill(walk.orders.last().unwrap(), 100).unwrap();
+    walk.await_provider(0);
+    assert_eq!(switches("GET", json!(null))["rate_limited"], 0);
     Ok(())
 }
 

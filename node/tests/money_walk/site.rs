@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
+use bytes::Bytes;
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
@@ -114,16 +115,26 @@ impl Site {
         if payment.state() != pb::PaymentState::Paid {
             press(&payment.url).unwrap();
         }
+        self.await_payment(event_id, &payment.order_id, pb::PaymentState::Paid)
+            .amount
+    }
+
+    pub fn await_payment(
+        &self,
+        event_id: u64,
+        order: &Bytes,
+        state: pb::PaymentState,
+    ) -> pb::Payment {
         let request = pb::GetPaymentRequest {
             event_id,
-            order_id: payment.order_id,
+            order_id: order.clone(),
         };
         eventually(|| {
             let payment = rpc!(self, Payments.get_payment, request.clone())?
                 .payment
                 .unwrap();
-            ensure!(payment.state() == pb::PaymentState::Paid, "{payment:?}");
-            Ok(payment.amount)
+            ensure!(payment.state() == state, "{payment:?}");
+            Ok(payment)
         })
     }
 

@@ -236,3 +236,17 @@ pub(super) fn counter_refunds() -> [Service; 3] {
         Service::Rebook { step: Box::new(RebookStep::Finish { order, is_agreed: true }) },
     ]
 }
+
+#[rustfmt::skip] // A table.
+pub(super) fn payments() -> [Service; 6] {
+    let (order, text) = (OrderId(15), String::from);
+    let refund = domain::OutsideRefund { reference: text("r"), amount: 2, kind: domain::OutsideKind::Reversal, has_failed: false };
+    [
+        Service::NotePayment { order, provider: charge().provider, note: domain::command::PaymentNote::refused("a") },
+        Service::RecordOutsideRefund { order, charge: charge(), refund },
+        Service::DelayRefund { order, charge: charge(), number: 1, reason: text("a"), request_id: text("b") },
+        Service::StopRefund { order, charge: charge(), number: 1, reason: text("a"), request_id: text("b") },
+        Service::RetryRefund { order, charge: charge() },
+        Service::RecordManualRefund { order, charge: charge(), amount: 2, reference: text("r"), at_provider: false, force: true },
+    ]
+}

@@ -6,6 +6,7 @@ use payments::PaymentId;
 use payments::sandbox::{AskRefund, PAYMENTS, REFUNDS, RefundState};
 use rand::RngExt as _;
 
+use super::books::is_taken_back;
 use super::{Desk, Event, Provider, SECRET};
 use crate::sim::deed::Deed;
 use crate::sim::http::Answer;
@@ -42,6 +43,10 @@ impl Provider {
 
 impl Desk {
     fn answer(&mut self, now_ms: u64, request: &Request<Bytes>) -> Answer {
+        if !self.is_calm && self.rng.random_range(0..8) == 0 {
+            self.count(Deed::RateLimit);
+            return (429, Vec::new());
+        }
         let token = request.headers().get("authorization");
         let token = token.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
         let path = request.uri().path();
@@ -78,7 +83,8 @@ impl Desk {
         let ask: AskRefund = serde_json::from_slice(body).ok()?;
         let id = ask.payment.parse().ok()?;
         let (state, end) = match self.rng.random_range(0..10) {
-            _ if self.is_calm => (Done, None),
+            // A third failure would wait for staff, and this world has none.
+            _ if self.is_calm || ask.number >= 2 => (Done, None),
             0 => (Failed, None),
             1 => (Pending, Some(Done)),
             2 => (Pending, Some(Failed)),
@@ -86,6 +92,10 @@ impl Desk {
             _ => (Done, None),
         };
         let is_new = self.books.refund(id, &ask, state)?;
+        // The sale may have replaced this refund meanwhile, and then never asks about it again.
+        if is_new && self.books.standing(id).charges.iter().any(is_taken_back) {
+            self.insist(now_ms, id);
+        }
         if let (true, Some(state)) = (is_new, end) {
             self.plan(now_ms, 1_000..15_000, Event::Refund { id, ask, state });
         }

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use payments::PaymentId;
-use payments::sandbox::{AskRefund, Charge, Refund, RefundState, Standing};
+use payments::sandbox::{
+    AskRefund, Charge, Dispute, DisputeState, OutsideRefund, Refund, RefundState, Standing,
+};
 
 #[derive(Clone, Debug, Default)]
 pub struct Books {
@@ -20,6 +22,12 @@ pub struct Account {
     /// Buyers have paid, and the money has not come yet: it cannot be stopped any more.
     under_way: u32,
     is_closed: bool,
+    is_debit: bool,
+}
+
+/// Returns whether money has left a charge without a node asking for it.
+pub fn is_taken_back(charge: &Charge) -> bool {
+    charge.dispute.is_some() || !charge.outside.is_empty()
 }
 
 impl Account {
@@ -64,6 +72,60 @@ impl Books {
         account.charges.push(charge);
     }
 
+    /// Returns `false` if the payment has been paid in another way.
+    pub fn start_debit(&mut self, id: PaymentId) -> bool {
+        let debit = Account {
+            under_way: 1,
+            is_closed: true,
+            is_debit: true,
+            ..Account::default()
+        };
+        self.accounts.entry(id).or_insert(debit).is_debit
+    }
+
+    pub fn bounce(&mut self, id: PaymentId) {
+        self.accounts.entry(id).or_default().under_way = 0;
+    }
+
+    fn first_charge(&mut self, id: PaymentId) -> Option<&mut Charge> {
+        self.accounts.get_mut(&id)?.charges.first_mut()
+    }
+
+    /// Refunds a fraction of what is left, and returns whether there was anything.
+    pub fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
+        let Some(charge) = self.first_charge(id).filter(|it| it.left() >= divisor) else {
+            return false;
+        };
+        charge.outside.push(OutsideRefund {
+            id: format!("re_{}", charge.outside.len()),
+            state: RefundState::Done,
+            amount: charge.left() / divisor,
+            is_reversal: false,
+            overlaps_dispute: false,
+        });
+        true
+    }
+
+    pub fn open_dispute(&mut self, id: PaymentId) {
+        if let Some(charge) = self.first_charge(id).filter(|it| it.left() > 0) {
+            let (state, amount) = (DisputeState::Open, charge.left());
+            charge.dispute = Some(Dispute {
+                state,
+                amount,
+                fee: 0,
+            });
+        }
+    }
+
+    /// Gives the buyer a fifth of the disputed amount, and returns whether there was a dispute.
+    pub fn settle_dispute(&mut self, id: PaymentId) -> bool {
+        let Some(dispute) = self.first_charge(id).and_then(|it| it.dispute.as_mut()) else {
+            return false;
+        };
+        (dispute.state, dispute.amount) = (DisputeState::Lost, dispute.amount / 5);
+        true
+    }
+
     /// Lets no other buyer pay.
     pub fn close(&mut self, id: PaymentId) {
         self.accounts.entry(id).or_default().is_closed = true;
@@ -75,6 +137,10 @@ impl Books {
             payment: id.to_string(),
             is_open: account.is_none_or(Account::is_open),
             charges: account.map_or_else(Vec::new, |account| account.charges.clone()),
+            is_processing: account.is_some_and(|it| it.is_debit && it.is_open()),
+            refusal: account
+                .filter(|it| it.is_debit && !it.is_open() && it.charges.is_empty())
+                .map(|_| "insufficient funds".into()),
         }
     }
 
@@ -90,6 +156,10 @@ impl Books {
         }
         let amount = ask.amount.unwrap_or(charge.amount);
         if amount > charge.left() {
+            // The sale may not have heard of it yet.
+            if is_taken_back(charge) {
+                return Some(false);
+            }
             let found = format!("{} of payment {id} is sent back twice", ask.charge);
             self.wrong.push(found);
         }
@@ -127,8 +197,7 @@ mod tests {
             id: "ch_1".into(),
             amount: 500,
             currency: "EUR".into(),
-            refunds: Vec::new(),
-            dispute: None,
+            ..Charge::default()
         };
         assert!(books.standing(ID).is_open, "its money is on the way");
         books.take(ID, charge);

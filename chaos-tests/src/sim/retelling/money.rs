@@ -45,9 +45,11 @@ impl Before {
     /// Says what the command has made of it, if anything.
     pub fn became(&self, sale: &Sale) -> Option<Deed> {
         let lot = lot(sale, self.order, &self.reference);
+        let is_slow = sale.payment(self.order)?.was_processing();
         match (self.lot, lot?) {
             (before, now) if before == Some(now) => None,
             (_, ChargeDisposition::Pays) if self.stage == Some(Stage::Over) => Some(Deed::PayLate),
+            (_, ChargeDisposition::Pays) if is_slow => Some(Deed::PaySlowly),
             (_, ChargeDisposition::Pays) => Some(Deed::Pay),
             (_, ChargeDisposition::Unmatched) => Some(Deed::Mismatch),
             (_, ChargeDisposition::Refunded) => Some(Deed::SendBack),

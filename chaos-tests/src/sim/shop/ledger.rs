@@ -161,6 +161,8 @@ pub struct Begun {
     pub is_paid: bool,
     /// Somebody has tried to cancel it.
     pub may_be_cancelled: bool,
+    /// The buyer was told that it is over, which is final.
+    pub is_over: bool,
 }
 
 #[derive(Default)]

@@ -40,6 +40,10 @@ pub async fn pay(shop: &Shop, number: u64) {
         };
         if is_paid(shop, &mut rng, sale, order).await {
             paid.push((sale, order));
+            if rng.random_bool(0.3) {
+                shop.note_cancel(sale, order);
+                provider.take_back(payments::PaymentId { event: sale, order });
+            }
         }
         // So that something is left for others, and money goes back.
         if paid.len() > KEPT_MAX {

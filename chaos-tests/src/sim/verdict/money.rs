@@ -12,7 +12,7 @@ use payments::sandbox::{Charge as Taken, Refund, RefundState};
 
 use super::Replica;
 use crate::sim::plan::{Plan, THEATRE};
-use crate::sim::provider::books::Books;
+use crate::sim::provider::books::{Books, is_taken_back};
 use crate::sim::setup::prices::COUPON_OFF;
 use crate::sim::shop::ledger::Ledger;
 
@@ -121,7 +121,9 @@ impl MoneySeen {
             let currency = Money { currency, amount }.currency().to_owned();
             match leg.account {
                 Account::Provider { .. } => *excess.entry(currency).or_default() -= amount,
-                Account::RefundsDue { .. } => found.push(format!("refunds are still due: {leg:?}")),
+                Account::RefundsDue { .. } | Account::Disputed { .. } => {
+                    found.push(format!("money is still in flight: {leg:?}"))
+                }
                 _ => {}
             }
         }
@@ -152,17 +154,7 @@ impl MoneySeen {
                 let charge = known.remove(&(id.order, taken.id.clone()));
                 let order = self.order(OrderId(id.order));
                 if let Some(wrong) = wrong_charge(taken, charge, order) {
-                    let Taken {
-                        dispute: _,
-                        id: name,
-                        amount,
-                        currency,
-                        refunds,
-                    } = taken;
-                    found.push(format!(
-                        "{name} of {amount} {currency} for order {:x}, refunds {refunds:?}: {wrong}",
-                        id.order
-                    ));
+                    found.push(format!("{taken:?} for order {:x}: {wrong}", id.order));
                 }
             }
         }
@@ -205,6 +197,16 @@ fn wrong_charge(
     let money = (charge.money.amount, charge.money.currency());
     if money != (taken.amount, taken.currency.as_str()) {
         return Some("it was taken for another amount");
+    }
+    if is_taken_back(taken) {
+        let pays = charge.lot == ChargeDisposition::Pays && order.is_some();
+        let is_kept = pays || charge.unmatched() > 0;
+        let is_right = if is_kept {
+            taken.left() > 0 && taken.dispute.is_none()
+        } else {
+            taken.left() == 0
+        };
+        return (!is_right).then_some("what is left of it does not fit its order");
     }
     let has_gone_back = |refund: &Refund| refund.state != RefundState::Failed;
     let back = taken.refunds.iter().filter(|refund| has_gone_back(refund));
@@ -252,6 +254,11 @@ pub fn judge(plan: &Plan, replicas: &[Replica], books: &Books, ledger: &Ledger) 
     for ((sale, order), begun) in &ledger.payments {
         let seen = ledger.orders.get(&(*sale, *order)).and_then(Option::as_ref);
         let is_paid = seen.is_some_and(|seen| seen.is_paid);
+        if begun.is_over && is_paid {
+            found.push(format!(
+                "sale {sale}: order {order:x} was reported as over, and is paid"
+            ));
+        }
         if begun.is_paid && !begun.may_be_cancelled && !is_paid {
             found.push(format!(
                 "sale {sale}: order {order:x} was told to be paid, and is {seen:?}"

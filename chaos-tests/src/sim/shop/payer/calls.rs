@@ -102,6 +102,7 @@ impl Shop {
         let mut ledger = self.ledger();
         let begun = ledger.payments.entry(place).or_default();
         begun.is_paid |= state == PaymentState::Paid;
+        begun.is_over |= state == PaymentState::Over;
         let was_paid = before.is_some_and(|before| before.is_paid);
         if was_paid && !begun.may_be_cancelled && state != PaymentState::Paid {
             ledger.violations.push(format!(
