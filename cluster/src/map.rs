@@ -15,6 +15,7 @@ mod mail_server;
 mod node;
 mod partner;
 mod pass_key;
+mod payment_account;
 mod profile;
 mod rejection;
 mod release;
@@ -30,10 +31,12 @@ mod trust;
 mod upload;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{
-    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutRelease, PutSeriesMember,
+    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease,
+    PutSeriesMember,
 };
 
 use crate::level::{self, Level};
@@ -96,6 +99,10 @@ pub struct Map {
     pub profiles: BTreeMap<String, Profile>,
     /// By organiser.
     pub identity_providers: BTreeMap<String, PutIdentityProvider>,
+    /// By name.
+    pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
+    /// By sale: the accounts that it offers instead of its organiser's default.
+    pub payment_bindings: BTreeMap<u64, Vec<String>>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,
     /// What the log level was raised to; 0 before it ever was.
@@ -137,6 +144,8 @@ impl Map {
             Change::PutUpload(put) => self.put_upload(put),
             Change::RemoveUpload(remove) => self.remove_upload(remove),
             Change::PutMailServer(put) => self.put_mail_server(put),
+            Change::PutPaymentAccount(put) => self.put_payment_account(put),
+            Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
             Change::SetTestMode(set) => self.set_test_mode(set),
             Change::PutProfile(put) => self.put_profile(put),
             Change::PutSeriesMember(put) => self.put_series_member(put),

@@ -5,14 +5,24 @@
 //! checkout ─ a real node, a browser, the CLI ────┴─ stage ─ server (faults) ─ twins
 //! ```
 
+pub mod accounts;
+mod big_day;
 mod browser;
+mod budget;
 mod checkout;
 pub mod keys;
+mod limits;
+mod outside;
+mod page;
+mod pages;
 mod particulars;
+mod refusals;
 mod server;
 mod stage;
 mod suite;
+mod transcript;
 mod twins;
+mod venue;
 
 /// Makes a module of tests for each provider from functions that take its name.
 macro_rules! for_providers {

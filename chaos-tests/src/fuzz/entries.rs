@@ -259,6 +259,16 @@ fn changes() -> Vec<Change> {
             logo_id: "01".to_owned(),
             ..log::PutProfile::default()
         }),
+        Change::PutPaymentAccount(log::PutPaymentAccount {
+            name: "opera".to_owned(),
+            kind: "stripe".to_owned(),
+            revision: 1,
+            ..log::PutPaymentAccount::default()
+        }),
+        Change::BindPaymentAccounts(log::BindPaymentAccounts {
+            sale_id: 9,
+            names: vec!["opera".to_owned()],
+        }),
         Change::PutMailServer(log::PutMailServer {
             host: "mail.example".to_owned(),
             ..log::PutMailServer::default()

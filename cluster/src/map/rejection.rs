@@ -66,6 +66,12 @@ pub enum MapRejection {
         "the change does not fit into a log entry: increase log.segment_mib to 8 or more on every node"
     )]
     TooLarge,
+    #[error("the payment account was changed by someone else: reload it and try again")]
+    PaymentAccountChanged,
+    #[error("the platform still has connected accounts: remove them first")]
+    PaymentPlatformInUse,
+    #[error("an organiser can have 20 payment accounts: remove one first")]
+    TooManyPaymentAccounts,
 }
 
 impl From<MapRejection> for pb::MapRejection {
@@ -96,6 +102,9 @@ impl From<MapRejection> for pb::MapRejection {
             MapRejection::TillClosed => pb::MapRejection::TillClosed,
             MapRejection::TillLimitReached => pb::MapRejection::TillLimitReached,
             MapRejection::TooLarge => pb::MapRejection::TooLarge,
+            MapRejection::PaymentAccountChanged => pb::MapRejection::PaymentAccountChanged,
+            MapRejection::PaymentPlatformInUse => pb::MapRejection::PaymentPlatformInUse,
+            MapRejection::TooManyPaymentAccounts => pb::MapRejection::TooManyPaymentAccounts,
         }
     }
 }
@@ -129,6 +138,9 @@ impl From<pb::MapRejection> for MapRejection {
             pb::MapRejection::TillClosed => MapRejection::TillClosed,
             pb::MapRejection::TillLimitReached => MapRejection::TillLimitReached,
             pb::MapRejection::TooLarge => MapRejection::TooLarge,
+            pb::MapRejection::PaymentAccountChanged => MapRejection::PaymentAccountChanged,
+            pb::MapRejection::PaymentPlatformInUse => MapRejection::PaymentPlatformInUse,
+            pb::MapRejection::TooManyPaymentAccounts => MapRejection::TooManyPaymentAccounts,
         }
     }
 }

@@ -130,6 +130,7 @@ impl Map {
             return Err(MapRejection::UnknownGroup);
         }
         let sale = SaleEntry::read(reserve, SaleState::Reserved);
+        self.inherit_payment_accounts(sale.sale_id);
         self.sales.insert(sale.sale_id, sale);
         Ok(())
     }
@@ -150,11 +151,14 @@ impl Map {
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
         sale.name.clone_from(name);
         sale.venue.clone_from(venue);
-        sale.organiser.clone_from(organiser);
+        let former = std::mem::replace(&mut sale.organiser, organiser.clone());
         sale.starts_at_ms = *starts_at_ms;
         let before = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
         if sale.details.zone.is_empty() {
             sale.details.zone = before.zone;
+        }
+        if former != *organiser {
+            self.release_payment_accounts(*sale_id, &former);
         }
         Ok(())
     }
@@ -174,6 +178,7 @@ impl Map {
         self.sales.remove(&remove.sale_id);
         self.stays.remove(&remove.sale_id);
         self.listings.remove(&remove.sale_id);
+        self.payment_bindings.remove(&remove.sale_id);
         self.remove_series_member(remove.sale_id);
         self.trusts
             .retain(|(sale_id, _), _| *sale_id != remove.sale_id);

@@ -57,6 +57,8 @@ impl Map {
             identity_providers,
             series,
             mail_servers,
+            payment_accounts,
+            payment_bindings,
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::put).collect(),
@@ -102,6 +104,14 @@ impl Map {
                 .map(|(id, invitation)| invitation.put(id))
                 .collect(),
             series: series.values().cloned().collect(),
+            payment_accounts: payment_accounts.values().map(|it| (**it).clone()).collect(),
+            payment_bindings: payment_bindings
+                .iter()
+                .map(|(sale_id, names)| pb::BindPaymentAccounts {
+                    sale_id: *sale_id,
+                    names: names.clone(),
+                })
+                .collect(),
             mail_servers: mail_servers.values().cloned().collect(),
             brakes: brakes.values().cloned().collect(),
             releases: releases.values().cloned().collect(),
@@ -150,6 +160,8 @@ impl Map {
             identity_providers,
             series,
             mail_servers,
+            payment_accounts,
+            payment_bindings,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
         let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
@@ -228,6 +240,12 @@ impl Map {
         }
         for put in &uploads {
             map.uploads.insert(put);
+        }
+        for put in payment_accounts {
+            map.payment_accounts.insert(put.name.clone(), put.into());
+        }
+        for bind in payment_bindings {
+            map.payment_bindings.insert(bind.sale_id, bind.names);
         }
         for put in &mail_servers {
             map.put_mail_server(put).map_err(rejected)?;

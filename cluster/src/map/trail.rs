@@ -168,6 +168,14 @@ pub(crate) fn draft(change: &Change, reached: Level) -> Option<AuditRecord> {
             format!("mail server {:?} of {:?}", put.host, put.organiser),
             0,
         ),
+        Change::PutPaymentAccount(put) => (
+            format!("payment account {} of {:?}", put.name, put.organiser),
+            0,
+        ),
+        Change::BindPaymentAccounts(bind) => (
+            format!("payment accounts [{}]", bind.names.join(", ")),
+            bind.sale_id,
+        ),
         Change::SetTestMode(set) => (String::new(), set.sale_id),
         Change::PutProfile(put) => (format!("profile {:?}", put.organiser), 0),
         // The path of the call names it.

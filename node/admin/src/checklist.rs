@@ -73,23 +73,25 @@ impl Admin {
             });
             checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
         }
-        checklist.payment_providers = self.real_providers(checklist.currency.as_deref());
+        checklist.payment_providers = self.real_providers(event_id, checklist.currency.as_deref());
+        if policy.bank_transfer.is_some() {
+            checklist
+                .payment_providers
+                .push(domain::Payment::BANK_TRANSFER.to_owned());
+        }
         Ok(checklist)
     }
 
-    fn real_providers(&self, currency: Option<&str>) -> Vec<String> {
-        let providers = &self.outside.providers;
-        let takes_it = |name: &&str| {
-            let account = providers.find(name).and_then(|provider| provider.real());
-            account.is_some_and(|account| {
+    fn real_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
+        let mut providers = self.providers().of_event(domain::ids::SaleId(event_id));
+        providers.retain(|provider| {
+            provider.real().is_some_and(|account| {
                 currency.is_none_or(|currency| account.kind_for(currency).is_some())
             })
-        };
+        });
         providers
-            .names()
-            .into_iter()
-            .filter(takes_it)
-            .map(str::to_owned)
+            .iter()
+            .map(|it| it.name.as_str().to_owned())
             .collect()
     }
 

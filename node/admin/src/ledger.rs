@@ -21,7 +21,7 @@ use self::movements::Collector;
 use crate::Admin;
 use crate::check_in::LOOKED_AT;
 use crate::commands::OPERATOR;
-use crate::payments::ROWS_MAX;
+use crate::payment_list::ROWS_MAX;
 
 pub async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
@@ -191,7 +191,7 @@ impl Admin {
         let provider = ask
             .provider
             .as_deref()
-            .map(|name| self.provider(name))
+            .map(|name| self.provider(event_id, name))
             .transpose()?;
         let partner = ask.partner_id.map(|id| self.partner_id(id)).transpose()?;
         let code = ask.code.clone().unwrap_or_default();
@@ -221,16 +221,22 @@ impl Admin {
         self.serve(event_id, key, service).await
     }
 
-    fn provider(&self, name: &str) -> Result<Word, Problem> {
-        let providers = &self.outside.providers;
+    fn provider(&self, event_id: u64, name: &str) -> Result<Word, Problem> {
+        let sale = domain::ids::SaleId(event_id);
+        let mut providers = self.providers().all();
+        providers.retain(|provider| self.providers().serves(provider, sale));
+        let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
+        let default = self.providers().of_event(sale).into_iter().next();
         let unknown = || {
             Problem::bad_request(format!(
                 "provider: must be one of the configured providers: [{}]",
-                providers.names().join(", ")
+                names.join(", ")
             ))
         };
         providers
-            .find(name)
+            .iter()
+            .find(|provider| provider.name.is(name))
+            .or(default.as_ref().filter(|_| name.is_empty()))
             .map(|provider| provider.name)
             .ok_or_else(unknown)
     }
@@ -254,11 +260,26 @@ impl Admin {
                 .into());
             }
             (Some(id), None) => Collector::Partner(self.partner_id(id)?),
-            (None, name) => Collector::Provider(
-                self.provider(&name.unwrap_or_default())?
-                    .as_str()
-                    .to_owned(),
-            ),
+            (None, Some(name)) if name == domain::Payment::BANK_TRANSFER => {
+                Collector::Provider(name)
+            }
+            (None, name) => {
+                // A statement is compared with every event, and its account may have been deleted.
+                let name = name.unwrap_or_default();
+                let used = self
+                    .report(event_id, |sale, _| sale.books().providers().to_vec())
+                    .await?;
+                let known = used
+                    .into_iter()
+                    .find(|it| it.is(&name))
+                    .or_else(|| Some(self.providers().get(&name)?.name));
+                Collector::Provider(
+                    known
+                        .map_or_else(|| self.provider(event_id, &name), Ok)?
+                        .as_str()
+                        .to_owned(),
+                )
+            }
         };
         let (replica, (books, _)) = (self.proved(event_id).await?, self.books(event_id).await?);
         let times = Arc::new(apart(move || movements::times(&books)).await?);

@@ -38,6 +38,8 @@ mod order_list;
 mod order_scope;
 mod partners;
 mod passwords;
+mod payment_accounts;
+pub mod payment_list;
 mod payments;
 mod policy;
 mod price_preview;
@@ -110,6 +112,7 @@ pub use self::order_list::OrderWalk;
 pub use self::order_scope::Subject;
 pub use self::seats::with_name;
 pub use self::series::Original;
+pub use self::uploads::organiser;
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
@@ -123,7 +126,8 @@ pub struct Settings {
     pub cluster_secret: String,
     pub has_tls: bool,
     pub retention_every_s: u32,
-    pub payment: onsale_engine::providers::PaymentConfig,
+    /// Shared with the engine, so that each account has one request budget.
+    pub providers: Providers,
     pub destinations: Vec<post::DestinationConfig>,
 }
 
@@ -174,6 +178,8 @@ pub struct Admin {
     /// The steps of single sign-on, by provider. Each occupies a blocking thread.
     provider_calls: RateLimit<String>,
     sign_ons: Shares,
+    /// Tests of payment accounts, by organiser. Each occupies a blocking thread.
+    account_tests: RateLimit<String>,
     names: onsale_engine::seat_names::SeatNames,
     venues: check_in::Venues,
     catalogue: onsale_engine::catalogue::Catalogue,
@@ -198,7 +204,7 @@ impl Admin {
     pub fn new(parts: Parts) -> Admin {
         Admin {
             outside: ProviderClient {
-                providers: Providers::behind(&parts.settings.payment, &parts.breakers),
+                providers: parts.settings.providers.clone(),
                 forward: Forward::new(Arc::clone(&parts.components.net)),
             },
             _also_bought: parts
@@ -219,6 +225,7 @@ impl Admin {
             reset_emails: RateLimit::per_hour(3),
             provider_calls: RateLimit::per_minute(600),
             sign_ons: Shares::new(16),
+            account_tests: RateLimit::per_minute(30),
             names: Default::default(),
             shop_links: Default::default(),
             staff_emails: Default::default(),

@@ -218,6 +218,9 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::TillLimitReached => Reason::Conflict,
         MapRejection::TooLarge => Reason::TooLarge,
         MapRejection::NodeInUse
+        | MapRejection::PaymentAccountChanged
+        | MapRejection::PaymentPlatformInUse
+        | MapRejection::TooManyPaymentAccounts
         | MapRejection::EpochMoved
         | MapRejection::BadPlacement
         | MapRejection::BadSaleState => Reason::Conflict,

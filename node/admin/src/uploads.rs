@@ -20,7 +20,7 @@ use crate::refusals::{map_failed, rejected};
 const LEVEL: Level = 3;
 
 /// Returns the organiser that a request names, or else the one that its key is limited to.
-pub(crate) fn organiser(named: Option<String>, by: &Operator) -> Result<Option<String>, Problem> {
+pub fn organiser(named: Option<String>, by: &Operator) -> Result<Option<String>, Problem> {
     let own = by.organiser.as_deref();
     let Some(named) = named else {
         return Ok(own.map(str::to_owned));

@@ -163,6 +163,10 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
         }
     }
     let keys: Vec<_> = cut.map.keys.keys().cloned().collect();
+    if cut.map.payment_accounts != cut.later_map.payment_accounts {
+        let note = "payment accounts were changed later, and those changes are kept. Check them in the console";
+        mended.notes.push(note.to_owned());
+    }
     mended.revoked = mend_access(cut)?;
     let revoked = keys.iter().filter(|id| !cut.map.keys.contains_key(*id));
     mended
@@ -407,6 +411,11 @@ fn mend_access(cut: &mut Cut) -> anyhow::Result<usize> {
         .retain(|of, trust| later.trusts.get(of) == Some(trust));
     map.identity_providers
         .retain(|of, provider| later.identity_providers.get(of) == Some(provider));
+    // A replaced key no longer works, and an account that was added later holds money.
+    for account in map.payment_accounts.values_mut() {
+        std::sync::Arc::make_mut(account).is_active = false;
+    }
+    map.payment_accounts.extend(later.payment_accounts.clone());
     // Each can be taken once, and may have been.
     map.invitations.clear();
     for (id, partner) in &later.partners {

@@ -63,7 +63,10 @@ pub(crate) async fn get(
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
             let read = replica.read_or_note(
                 move |sale, now_ms| {
-                    let parts = (Offer::of(sale, channel, now_ms), from_sale(sale, channel));
+                    let parts = (
+                        Offer::of(sale, channel, now_ms),
+                        from_sale(sale, channel, now_ms),
+                    );
                     (
                         SaleSummary::for_channel(sale, Some(channel), now_ms),
                         Some(parts),
@@ -113,7 +116,7 @@ pub(crate) async fn get(
 }
 
 /// Returns the sale's limits and terms.
-fn from_sale(sale: &Sale, channel: ChannelId) -> pb::SaleOffer {
+fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
     let (limits, privacy) = (sale.channel_limits(channel), sale.vault().terms());
     let data_use = |term: &Term| {
         Some(pb::DataUse {
@@ -133,6 +136,13 @@ fn from_sale(sale: &Sale, channel: ChannelId) -> pb::SaleOffer {
         // `add_node_settings` checks that there is a server.
         sends_email: !sale.policy().is_silent,
         rotating_code_only: sale.policy().is_rotating_only,
+        providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
+            pb::ProviderOffer {
+                name: domain::Payment::BANK_TRANSFER.to_owned(),
+                kind: "bank_transfer".to_owned(),
+                pay_within_ms: terms.within_ms,
+            }
+        })),
         real_names: privacy.real_names,
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),
@@ -187,27 +197,31 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
 /// Adds what the called node's configuration decides.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     let (providers, wallets) = (&partners.config.providers, &partners.config.wallets);
-    let test = providers
-        .offers_built_in(event.test_mode)
+    let providers = providers.of_event(SaleId(event.event_id));
+    // A configured sandbox replaces the built-in one.
+    let test = (event.test_mode && providers.iter().all(|it| it.real().is_some()))
         .then_some((built_in::NAME, "sandbox"));
-    let configured = providers.names().into_iter().filter_map(|name| {
-        match providers
-            .find(name)
-            .filter(|provider| !provider.is_held_off())?
-            .real()
-        {
-            Some(account) => Some((name, account.kind_for(&offer.currency)?)),
-            None => Some((name, "sandbox")),
-        }
-    });
+    let configured = providers
+        .iter()
+        .filter(|it| !it.is_held_off())
+        .filter_map(|provider| {
+            let name = provider.name.as_str();
+            match provider.real() {
+                Some(account) => Some((name, account.kind_for(&offer.currency)?)),
+                None => Some((name, "sandbox")),
+            }
+        });
     let offered = test
         .into_iter()
         .chain(configured)
         .map(|(name, kind)| pb::ProviderOffer {
             name: name.to_owned(),
             kind: kind.to_owned(),
+            pay_within_ms: 0,
         });
-    offer.providers = offered.collect();
+    offer.providers = offered
+        .chain(std::mem::take(&mut offer.providers))
+        .collect();
     let notifier = &partners.config.notifier;
     offer.sends_email &= notifier.sends_email(&event.organiser, &offer.paper_carriers);
     offer

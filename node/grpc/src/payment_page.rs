@@ -1,13 +1,16 @@
 //! The page on which an order is paid: what a partner may say of it, and its address.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use domain::Money;
 use domain::ids::SaleId;
 use onsale_engine::input::Violations;
+use onsale_engine::performance::Performance;
 use onsale_engine::providers::{self, PageOptions, Provider, built_in};
 use payments::PaymentId;
+use payments::account::Purchase;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use tonic::Status;
 use tonic_types::FieldViolation;
@@ -22,9 +25,9 @@ const OPTION_BYTES_MAX: usize = 200;
 
 /// What the page of one payment is to be like.
 pub struct Page {
-    /// `None` for the built-in sandbox, which has no page.
+    /// `None` for the built-in sandbox and bank transfers, which have no page.
     provider: Option<Arc<Provider>>,
-    event_id: u64,
+    pub(crate) event_id: u64,
     wishes: PageOptions,
 }
 
@@ -36,6 +39,15 @@ impl Page {
     ) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let wishes = wishes(request, &mut violations);
+        let transfer = domain::Payment::BANK_TRANSFER;
+        if request.provider.eq_ignore_ascii_case(transfer) && partners.router.log_level() >= 3 {
+            request.provider = transfer.into();
+            return violations.none(Page {
+                provider: None,
+                event_id: request.event_id,
+                wishes,
+            });
+        }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
             let event_id = request.event_id;
             if !partners
@@ -55,11 +67,14 @@ impl Page {
                 wishes,
             });
         }
-        let providers = &partners.config.providers;
-        let provider = providers.find(&request.provider);
+        let providers = partners.config.providers.of_event(SaleId(request.event_id));
+        let provider = providers
+            .iter()
+            .find(|it| request.provider.is_empty() || it.name.is(&request.provider));
         if provider.is_none() {
-            let why = match providers.names().as_slice() {
-                [] => "no payment provider is configured. Ask the operator to add one under \
+            let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
+            let why = match names.as_slice() {
+                [] => "no payment provider is configured. Connect an account in the console, or add one under \
                      [[payment.providers]]"
                     .into(),
                 names => format!(
@@ -71,6 +86,11 @@ impl Page {
         }
         let provider = violations.none(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
+        let mut wishes = wishes;
+        // Nodes of earlier releases can neither read such a link nor find its payment at Stripe.
+        if provider.real().is_some() && partners.router.log_level() >= 3 {
+            wishes.purchase = purchase(request, partners);
+        }
         Ok(Page {
             provider: Some(Arc::clone(provider)),
             event_id: request.event_id,
@@ -106,7 +126,18 @@ impl Page {
         };
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
-        let page = provider.page(terms, payment.pay_until_ms, &self.wishes);
+        let mut wishes = Cow::Borrowed(&self.wishes);
+        if wishes.purchase != Purchase::default() {
+            let purchase = &mut wishes.to_mut().purchase;
+            purchase.tickets = payment.ticket_count;
+            purchase.is_instant_only = !payment.allows_slow_methods;
+            if !payment.statement_descriptor.is_empty() {
+                purchase
+                    .descriptor
+                    .clone_from(&payment.statement_descriptor);
+            }
+        }
+        let page = provider.page(terms, payment.pay_until_ms, &wishes);
         payment.url = page.unwrap_or_else(|| {
             let provider = provider.name.as_str();
             let (amount, currency) = (payment.amount, &payment.currency);
@@ -118,10 +149,42 @@ impl Page {
                 "cannot create a payment page: the provider does not support this amount or \
                  currency"
             );
+            payment.refusal = format!(
+                "{provider} does not support this amount in {currency}. It may be below the minimum"
+            );
             String::new()
         });
         payment
     }
+}
+
+/// Describes the purchase as far as the request and the event do. The sale's response has the rest.
+fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
+    let contact = request.contact.as_deref();
+    let option = |name: &str, otherwise: Option<&String>| {
+        request
+            .options
+            .get(name)
+            .or(otherwise)
+            .cloned()
+            .unwrap_or_default()
+    };
+    let mut purchase = Purchase {
+        language: option("language", contact.map(|it| &it.language)),
+        email: option("email", contact.map(|it| &it.mail)),
+        descriptor: option("statement_descriptor", None),
+        is_instant_only: true,
+        ..Purchase::default()
+    };
+    if let Some(entry) = partners.router.event(SaleId(request.event_id)) {
+        let event = Performance::of(&entry);
+        purchase.event = event.title(&purchase.language).to_owned();
+        purchase.date = event
+            .starts_at_ms
+            .map(|at_ms| event.zone.show(at_ms))
+            .unwrap_or_default();
+    }
+    purchase
 }
 
 fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOptions {
@@ -179,5 +242,6 @@ fn wishes(request: &StartPaymentRequest, violations: &mut Violations) -> PageOpt
     PageOptions {
         back: return_url.clone(),
         options: providers::options(&named),
+        purchase: Purchase::default(),
     }
 }

@@ -65,6 +65,8 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Reports", crate::accounting::rows);
     rows.part("Money", ledger::rows);
     rows.part("Money", payments::rows);
+    rows.part("Money", crate::bank_transfers::rows);
+    rows.part("Money", crate::payment_accounts::rows);
     rows.part("Audit", audit::rows);
     rows.part("Access", partners::rows);
     rows.part("Access", login::rows);

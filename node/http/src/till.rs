@@ -61,7 +61,7 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Records that the caller paid the buyer the refund that was owed.");
 }
 
-fn caller(call: &Call) -> Result<Caller, Problem> {
+pub(crate) fn caller(call: &Call) -> Result<Caller, Problem> {
     Ok(Caller {
         admin: Arc::clone(&call.app.admin),
         by: call.operator()?,

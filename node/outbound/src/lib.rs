@@ -17,6 +17,8 @@ pub enum Destination {
     /// A webhook receiver or an SMS service. The client connects only to addresses that this SSRF guard returns.
     Notification(Box<dyn Resolver>),
     PaymentProvider,
+    /// A payment provider whose address an organiser has entered, with the same guard.
+    OrganiserAccount(Box<dyn Resolver>),
     Captcha,
     /// The Google Wallet API and its token endpoint.
     GoogleWallet,
@@ -55,6 +57,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         //                                                     limited by   are errors   User-Agent
         Destination::Notification(guard) => (None,  0,         Some(guard), false,       true),
         Destination::PaymentProvider     => (None,  0,         None,        false,       true),
+        Destination::OrganiserAccount(g) => (None,  0,         Some(g),     false,       true),
         Destination::Captcha             => (None,  0,         None,        false,       false),
         Destination::GoogleWallet        => (None,  0,         None,        false,       true),
         Destination::IssuerKeys          => (proxy, 10,        None,        true,        false),

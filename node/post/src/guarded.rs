@@ -1,9 +1,12 @@
-//! An HTTP client for other URLs that users enter, under the same rules as a webhook's.
+//! HTTP clients for other URLs that users enter, under the same rules as a webhook's.
 
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ureq::Agent;
 use ureq::http::Uri;
+use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
+use ureq::unversioned::transport::NextTimeout;
 
 use crate::guard::{Guard, Inside};
 use crate::{DestinationConfig, http};
@@ -14,17 +17,63 @@ pub fn guarded_agent(
     allow_private: &[String],
     timeout: Duration,
 ) -> Result<Agent, String> {
-    let url: Uri = url.parse().map_err(|_| "the URL is not valid")?;
-    let is_https = url.scheme_str() == Some("https");
-    let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
-    let port = url.port_u16().unwrap_or(if is_https { 443 } else { 80 });
-    let guard = Guard::new(host, port, &Inside::read(allow_private)?)?;
-    if !is_https && !guard.is_named() {
-        return Err("the URL must begin with https://".into());
-    }
     let config = DestinationConfig {
         timeout_ms: timeout.as_millis() as u64,
         ..Default::default()
     };
-    http::agent(&config, guard)
+    http::agent(&config, AddressGuard::new(allow_private)?.guard(url)?)
+}
+
+/// The resolver of a client that calls several hosts, each of which must be public or listed in `allow_private`.
+#[derive(Debug)]
+pub struct AddressGuard {
+    inside: Inside,
+    /// The last origin and its guard, which caches the lookup.
+    last: Mutex<Option<(String, Arc<Guard>)>>,
+}
+
+impl AddressGuard {
+    pub fn new(allow_private: &[String]) -> Result<AddressGuard, String> {
+        Ok(AddressGuard {
+            inside: Inside::read(allow_private)?,
+            last: Mutex::default(),
+        })
+    }
+
+    /// Checks a URL as far as that is possible without a lookup.
+    pub fn check(&self, url: &str) -> Result<(), String> {
+        self.guard(url).map(drop)
+    }
+
+    fn guard(&self, url: &str) -> Result<Guard, String> {
+        let url: Uri = url.parse().map_err(|_| "the URL is not valid")?;
+        let is_https = url.scheme_str() == Some("https");
+        let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+        let port = url.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+        let guard = Guard::new(host, port, &self.inside)?;
+        if !is_https && !guard.is_named() {
+            return Err("the URL must begin with https://".into());
+        }
+        Ok(guard)
+    }
+}
+
+impl Resolver for AddressGuard {
+    fn resolve(
+        &self,
+        url: &Uri,
+        config: &ureq::config::Config,
+        timeout: NextTimeout,
+    ) -> Result<ResolvedSocketAddrs, ureq::Error> {
+        let authority = url.authority().map_or("", |it| it.as_str());
+        let origin = format!("{}://{authority}", url.scheme_str().unwrap_or_default());
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let guard = match &*last {
+            Some((known, guard)) if *known == origin => Arc::clone(guard),
+            _ => Arc::new(self.guard(&origin).map_err(std::io::Error::other)?),
+        };
+        *last = Some((origin, Arc::clone(&guard)));
+        drop(last);
+        guard.resolve(url, config, timeout)
+    }
 }

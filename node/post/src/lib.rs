@@ -26,7 +26,7 @@ mod trust;
 mod webhook;
 
 pub use config::{Carries, Config, Destination, DestinationConfig};
-pub use guarded::guarded_agent;
+pub use guarded::{AddressGuard, guarded_agent};
 pub use letter::{Adapter, Letter, Receipt, Undelivered};
 pub use mail_server::MailServer;
 pub use notice::{

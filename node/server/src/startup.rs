@@ -145,6 +145,7 @@ impl Running {
         let breakers = Breakers::default();
         let settings = engine_settings(&config, components.seed, &breakers)?;
         let notifier = settings.partners.notifier.clone();
+        let providers = settings.partners.providers.clone();
         let Engine {
             sales,
             place,
@@ -231,7 +232,7 @@ impl Running {
                 cluster_secret: config.cluster.secret.clone(),
                 has_tls: config.tls.is_on(),
                 retention_every_s: config.privacy.retention_every_s,
-                payment: config.payment.clone(),
+                providers,
                 destinations: config.post.destinations.clone(),
             },
             leaving: leaves,
@@ -547,7 +548,8 @@ fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::R
         sales: actors_config(config),
         partners: onsale_grpc::Config {
             drain: DRAIN,
-            providers: Providers::behind(&config.payment, breakers),
+            providers: Providers::behind(&config.payment, breakers)
+                .allowing(config.post.inside.clone()),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),
             ..onsale_grpc::Config::from(&config.partner)

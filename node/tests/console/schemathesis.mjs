@@ -14,6 +14,7 @@ const LEFT_OUT = [
   // The node would dial the addresses that are made up.
   "POST /v1/nodes(/.*/replace)?",
   "PUT /v1/nodes/.*/addresses",
+  "POST /v1/payment-accounts/.*/test",
   // These would take away the node, the key, the event or the order that the other calls need.
   "POST /v1/(nodes/.*/drain|cluster/recover|groups/.*/rebuild|events/[^/]*/(close|reopen|cancel))",
   "DELETE /v1/(nodes|keys|events)/.*",

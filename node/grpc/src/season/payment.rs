@@ -47,6 +47,21 @@ impl Seasons {
                 "must all have the same test mode setting as the first event",
             );
         }
+        // All the money goes to one account, so every event must offer it.
+        let offers = |event: SaleId| {
+            partners
+                .config
+                .providers
+                .of_event(event)
+                .iter()
+                .any(|it| it.name.is(&payment.provider))
+        };
+        if offers(SaleId(first)) && !parts.iter().all(|(event, _)| offers(*event)) {
+            check.add(
+                "other_event_ids",
+                "must all offer the payment account that the request names",
+            );
+        }
         check.none(()).map_err(status::bad_request)?;
         let asked = request.get_ref();
         let checkout = Checkout::read(
@@ -66,7 +81,7 @@ impl Seasons {
         }
         let begun = self.sales.decide_for(request).await;
         match begun.map_err(|refused| at_event(first, refused))?.told {
-            Some(AnswerDetail::Payment(payment)) => Ok(page.put_into(*payment)),
+            Some(AnswerDetail::Payment(payment)) => page.open(partners, *payment).await,
             // It was over so long ago that it is forgotten.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }

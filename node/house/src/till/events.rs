@@ -56,7 +56,7 @@ impl TillEvent {
 impl Caller {
     /// Calls `local` for each event. Where another node leads it, that node gets the request `route` under the event.
     /// Returns the answers, and the events that are unavailable.
-    pub(super) async fn each<'a, T: DeserializeOwned>(
+    pub async fn each<'a, T: DeserializeOwned>(
         &self,
         events: &[SaleEntry],
         route: &str,
@@ -100,7 +100,7 @@ impl Caller {
 }
 
 /// Reads everything that the event has acknowledged. Returns the default for an archived event unless `is_relevant`.
-pub(super) async fn read<T: Default + Send + 'static>(
+pub async fn read<T: Default + Send + 'static>(
     admin: &Admin,
     event_id: u64,
     is_relevant: impl FnOnce(&ArchiveNote) -> bool + Send + 'static,

@@ -1,13 +1,14 @@
 // What an event or a series still needs, where to add it, and the button that puts it on sale.
 
 import { get } from "../api.js";
-import { action, ask, submit, tell } from "../ask.js";
+import { action, ask, submit } from "../ask.js";
 import { badge, callout, copyable, panel } from "../components.js";
 import { button, h, link, meter, quiet } from "../dom.js";
 import { icon } from "../icons.js";
 import { detail, language, t, time } from "../text.js";
 import { askForDates } from "./add-dates.js";
 import { describe } from "./description.js";
+import { chooseAccounts } from "./event-accounts.js";
 import { changeAll, isScheduled, isUpcoming, pathOf } from "./performances.js";
 import { leaveTestMode } from "./test-mode.js";
 
@@ -49,7 +50,7 @@ function items(page, performances, facts) {
   const unpaid = where((one) => !one.is_free && !one.payment_providers.length);
   const [silent, tests, final] = [where((one) => !one.sends_email), where((one) => one.test_mode), where((one) => !one.has_refund_rule)];
   const isDescribed = performances.every(({ listing }) => Object.values(listing.texts).some(({ description }) => description));
-  const explainPayments = () => tell(t("checklist.payments"), h("p", {}, t("checklist.payments.how")), h("p", {}, t("checklist.payments.meanwhile")));
+  const providers = listed(payment_providers.map((name) => (name === "bank-transfer" ? t("checklist.payments.transfer") : name)));
   /** @param {unknown[]} lacking */
   const state = (lacking) => (lacking.length ? "missing" : "done");
   return [
@@ -71,8 +72,8 @@ function items(page, performances, facts) {
     {
       name: "payments", icon: "card", state: state(unpaid),
       text: unpaid.length ? about(t(tests.length ? "checklist.payments.test" : "checklist.payments.missing"), unpaid)
-        : payment_providers.length ? t("checklist.payments.done", { providers: listed(payment_providers) }) : t("checklist.payments.free"),
-      control: unpaid.length > 0 && button(t("checklist.payments.set"), explainPayments),
+        : payment_providers.length ? t("checklist.payments.done", { providers }) : t("checklist.payments.free"),
+      control: action(t(payment_providers.length ? "accounts.choose" : "accounts.add"), () => chooseAccounts(page, performances)),
     },
     {
       name: "real", icon: "flask", state: state(tests),

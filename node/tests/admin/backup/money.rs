@@ -91,6 +91,33 @@ pub fn start_with_provider(config: &mut Config) -> Local {
 }
 
 #[test]
+fn restore_keeps_the_latest_key_of_a_payment_account() {
+    let store = tempfile::tempdir().unwrap();
+    let config = backed_up_to(store.path());
+    let mut old = crate::admin::start(1, config.clone());
+    let (path, current) = (
+        "/v1/payment-accounts/own",
+        crate::providers::accounts::sample(),
+    );
+    let mut revoked = current.clone();
+    revoked["settings"]["secret_key"] = json!("sk_revoked");
+    open_event(&old);
+    call(&old, "PUT", path, revoked);
+    until_covered(&config);
+    let at_ms = moment_between();
+    call(&old, "PUT", path, current);
+    until_covered(&config);
+    old.kill(0);
+
+    let heir = Heir::of(&old);
+    must_say(
+        &heir.restore(text(store.path()), Some(at_ms)).unwrap(),
+        "payment accounts were changed later",
+    );
+    call(&heir.start(), "POST", &format!("{path}/test"), json!({}));
+}
+
+#[test]
 fn lines_without_a_recording_have_their_prices_and_their_money() {
     let store = tempfile::tempdir().unwrap();
     let (mut config, from) = (backed_up_to(store.path()), text(store.path()));

@@ -1,0 +1,295 @@
+//! All payment accounts of a node, from its configuration and from the cluster map, and which of them an event may use.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+
+use cluster::map::Map;
+use domain::ids::SaleId;
+use onsale_auth::breaker::{Breaker, Breakers, Kind};
+use payments::account::wire::Message;
+use proto::log::v1::PutPaymentAccount;
+
+use super::{PaymentConfig, Provider, stored};
+use crate::privacy::Master;
+use crate::routing::{ClusterRouter, Router as _};
+
+/// The most charges for unknown events that a stored account may report. The cluster's list of them is shared.
+const STRAYS_MAX: usize = 100;
+
+/// Clones share their accounts, and with them each account's request budget.
+#[derive(Clone, Default)]
+pub struct Providers {
+    /// In the order of the configuration, each with its organiser unless it is shared.
+    configured: Vec<(Arc<Provider>, Option<String>)>,
+    breakers: Breakers,
+    allow_private: Vec<String>,
+    router: Arc<OnceLock<Weak<ClusterRouter>>>,
+    opened: Arc<Mutex<BTreeMap<String, Opened>>>,
+}
+
+/// A stored account, which is opened at its first use and again after it or its platform has changed.
+struct Opened {
+    account: Arc<PutPaymentAccount>,
+    platform: Option<Arc<PutPaymentAccount>>,
+    provider: Arc<Provider>,
+}
+
+impl From<&PaymentConfig> for Providers {
+    /// Makes them without breakers.
+    fn from(config: &PaymentConfig) -> Providers {
+        Providers::new(config, |_| Breaker::default())
+    }
+}
+
+impl Providers {
+    /// Makes them with the node's breakers.
+    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
+        Providers {
+            breakers: breakers.clone(),
+            ..Providers::new(config, |name| breakers.of(Kind::Payment, name))
+        }
+    }
+
+    fn new(config: &PaymentConfig, breaker_of: impl Fn(&str) -> Breaker) -> Providers {
+        let configured = config.providers.iter().map(|config| {
+            (
+                Arc::new(Provider::new(config, breaker_of(&config.name))),
+                config.organiser.clone(),
+            )
+        });
+        Providers {
+            configured: configured.collect(),
+            ..Providers::default()
+        }
+    }
+
+    /// Names the private addresses that organisers' accounts may call.
+    pub fn allowing(self, allow_private: Vec<String>) -> Providers {
+        Providers {
+            allow_private,
+            ..self
+        }
+    }
+
+    /// Adds the accounts in the cluster map, for all clones.
+    pub fn follow(&self, router: &Arc<ClusterRouter>) {
+        self.router.get_or_init(|| Arc::downgrade(router));
+    }
+
+    /// Reads the keys of all configured accounts, so that a node with a wrong file does not start.
+    pub fn open(&self) -> anyhow::Result<()> {
+        self.configured
+            .iter()
+            .try_for_each(|(provider, _)| provider.open())
+    }
+
+    /// Finds a configured account by its name; without a name, the first.
+    pub fn find(&self, name: &str) -> Option<&Arc<Provider>> {
+        let mut configured = self.configured.iter().map(|(provider, _)| provider);
+        configured.find(|provider| name.is_empty() || provider.name.is(name))
+    }
+
+    /// Returns the names of the configured accounts.
+    pub fn names(&self) -> Vec<&str> {
+        self.configured
+            .iter()
+            .map(|(provider, _)| provider.name.as_str())
+            .collect()
+    }
+
+    /// Finds any account by its name. A stored account hides a configured one, so its money is never redirected.
+    pub fn get(&self, name: &str) -> Option<Arc<Provider>> {
+        self.get_in(&self.map(), name)
+    }
+
+    pub fn all(&self) -> Vec<Arc<Provider>> {
+        let map = self.map();
+        let configured = self.visible(&map).map(|(name, _)| name);
+        let names = configured.chain(map.payment_accounts.keys().map(String::as_str));
+        names.filter_map(|name| self.get_in(&map, name)).collect()
+    }
+
+    /// Returns the accounts at which an event takes new payments. The first is the default.
+    pub fn of_event(&self, sale: SaleId) -> Vec<Arc<Provider>> {
+        let map = self.map();
+        let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
+        let names: Vec<&str> = match map.payment_bindings.get(&sale.0) {
+            Some(bound) => {
+                let allowed = self.allowed(&map, organiser, true);
+                bound
+                    .iter()
+                    .map(String::as_str)
+                    .filter(|name| allowed.contains(name))
+                    .collect()
+            }
+            None => {
+                // An account that is switched off counts, so that its money does not quietly go to the operator.
+                let has_own = map
+                    .payment_accounts_of(organiser)
+                    .any(|it| it.kind != stored::PLATFORM)
+                    || self
+                        .visible(&map)
+                        .any(|(_, owner)| owner == Some(organiser));
+                self.allowed(&map, organiser, organiser.is_empty() || !has_own)
+            }
+        };
+        names
+            .into_iter()
+            .filter_map(|name| self.get_in(&map, name))
+            .collect()
+    }
+
+    /// Returns the accounts to which an organiser's events can be bound.
+    pub fn allowed<'a>(
+        &'a self,
+        map: &'a Map,
+        organiser: &'a str,
+        with_shared: bool,
+    ) -> Vec<&'a str> {
+        let configured = self
+            .visible(map)
+            .filter(|(_, owner)| owner.map_or(with_shared, |owner| owner == organiser));
+        let own = map.payment_accounts_of(organiser).filter(|it| {
+            it.is_active
+                && it.kind != stored::PLATFORM
+                && map
+                    .payment_accounts
+                    .get(&it.platform)
+                    .is_none_or(|it| it.is_active)
+        });
+        configured
+            .map(|(name, _)| name)
+            .chain(own.map(|it| it.name.as_str()))
+            .collect()
+    }
+
+    /// Finds the account of a payment that an event has already begun.
+    pub fn for_event(&self, sale: SaleId, name: &str) -> Option<Arc<Provider>> {
+        self.get(name)
+            .filter(|provider| self.serves(provider, sale))
+    }
+
+    /// Returns whether an account may hold payments of an event. The operator vouches for a configured one.
+    pub fn serves(&self, provider: &Provider, sale: SaleId) -> bool {
+        let map = self.map();
+        match (
+            map.payment_accounts.get(provider.name.as_str()),
+            map.sales.get(&sale.0),
+        ) {
+            (Some(account), Some(event)) => {
+                account.organiser == event.organiser || account.former_sale_ids.contains(&sale.0)
+            }
+            _ => true,
+        }
+    }
+
+    /// Returns whether an account may report new money for an event: it is shared, or that of the event's organiser.
+    pub fn may_collect(&self, provider: &Provider, sale: SaleId) -> bool {
+        let (map, name) = (self.map(), provider.name.as_str());
+        let organiser = map.sales.get(&sale.0).map(|sale| sale.organiser.as_str());
+        match (map.payment_accounts.get(name), organiser) {
+            (Some(account), _) if account.kind == stored::PLATFORM => false,
+            (Some(account), Some(organiser)) => account.organiser == organiser,
+            (Some(_), None) => {
+                map.strays.keys().filter(|id| id.provider == name).count() < STRAYS_MAX
+            }
+            (None, _) => self.visible(&map).any(|(known, owner)| {
+                known == name && (owner.is_none() || organiser.is_none() || owner == organiser)
+            }),
+        }
+    }
+
+    /// Returns the connected account that a webhook to a Stripe platform concerns. That account verifies the webhook.
+    pub fn connected_account(&self, platform: &str, webhook: &Message) -> Option<String> {
+        let map = self.map();
+        map.payment_accounts
+            .get(platform)
+            .filter(|it| it.kind == stored::PLATFORM)?;
+        Some(
+            stored::connected(
+                &map,
+                platform,
+                &payments::account::connected_account(webhook)?,
+            )?
+            .name
+            .clone(),
+        )
+    }
+
+    /// Opens an account that need not be stored yet, and connects to nothing. An error begins with the field.
+    pub fn open_stored(
+        &self,
+        account: &PutPaymentAccount,
+        master: &Master,
+    ) -> Result<Provider, String> {
+        let config = stored::config(account, &self.map(), master, &self.allow_private)?;
+        stored::check_addresses(account, &self.allow_private)?;
+        let provider = Provider::new(&config, Breaker::default());
+        provider.real().map(|real| real.account()).transpose()?;
+        Ok(provider)
+    }
+
+    fn map(&self) -> Arc<Map> {
+        self.router
+            .get()
+            .and_then(|router| router.upgrade()?.map())
+            .unwrap_or_default()
+    }
+
+    /// Returns the name and organiser of each configured account that no stored one hides.
+    fn visible<'a>(&'a self, map: &'a Map) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
+        let all = self
+            .configured
+            .iter()
+            .map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
+        all.filter(|(name, _)| {
+            !map.payment_accounts
+                .contains_key(&name.to_ascii_lowercase())
+        })
+    }
+
+    fn get_in(&self, map: &Map, name: &str) -> Option<Arc<Provider>> {
+        let Some(account) = map.payment_accounts.get(&name.trim().to_ascii_lowercase()) else {
+            return self.find(name).filter(|_| !name.is_empty()).cloned();
+        };
+        let platform = map.payment_accounts.get(&account.platform).cloned();
+        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = opened
+            .get(&account.name)
+            .filter(|it| it.account == *account && it.platform == platform)
+        {
+            return Some(Arc::clone(&known.provider));
+        }
+        // The list of accounts shows why one cannot be opened.
+        let master = self.router.get()?.upgrade()?.master_file().read().ok()?;
+        let config = stored::config(account, map, &master, &self.allow_private).ok()?;
+        let provider = Arc::new(Provider::new(
+            &config,
+            self.breakers.of(Kind::Payment, &account.name),
+        ));
+        opened.retain(|name, _| map.payment_accounts.contains_key(name));
+        opened.insert(
+            account.name.clone(),
+            Opened {
+                account: Arc::clone(account),
+                platform,
+                provider: Arc::clone(&provider),
+            },
+        );
+        Some(provider)
+    }
+}
+
+impl PartialEq for Providers {
+    fn eq(&self, other: &Providers) -> bool {
+        self.configured == other.configured
+    }
+}
+
+impl Eq for Providers {}
+
+impl std::fmt::Debug for Providers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(&self.configured).finish()
+    }
+}

@@ -1,0 +1,68 @@
+// An organiser's payment accounts, with their webhooks and connection tests.
+
+import { get, send } from "../api.js";
+import { action, ask, notify, submit, tell } from "../ask.js";
+import { badge, callout, empty, panel } from "../components.js";
+import { bar, button, field, h, quiet, select } from "../dom.js";
+import { organisers } from "../setup/organiser.js";
+import { editAccount, isConnect, pathOf, testButton, titleOf, webhook } from "../setup/payment-account.js";
+import { t } from "../text.js";
+
+/** @param {Page} page @param {Api["PaymentAccount"]} account @param {boolean} force @param {string} key @returns {Promise<void>} */
+async function remove(page, account, force, key) {
+  /** @type {Api["AccountRemoval"]} */
+  const { is_deleted, unfinished_payments, paid_orders } = await send("DELETE", `${pathOf(account.name)}?force=${force}`, undefined, key);
+  await page.reload();
+  if (is_deleted) return notify(t("accounts.deleted"));
+  const why = unfinished_payments ? "unfinished" : paid_orders ? "paid" : "unavailable";
+  const kept = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
+  if (account.is_active || unfinished_payments) return tell(t("accounts.kept.title"), kept);
+  ask(t("accounts.kept.title"), [kept, callout("warn", t("accounts.force.hint"))], (_, again) => remove(page, account, true, again), submit(t("accounts.force"), "danger"));
+}
+
+/** @param {Page} page @param {Api["PaymentAccounts"]} list @param {Api["PaymentAccount"]} account */
+function card(page, list, account) {
+  const { name, kind, settings, is_active, webhooks_accepted: accepted, webhooks_rejected: rejected } = account;
+  const outcome = h("div", { role: "status" });
+  const actions = page.may("money:refund") && [
+    testButton(outcome, () => send("POST", `${pathOf(name)}/test`, {})),
+    (list.platforms || !isConnect(kind)) && [
+      button(t("edit"), () => editAccount(page, list, account.organiser, account)),
+      !is_active && action(t("accounts.activate"), (key) => send("PUT", pathOf(name), { is_active: true }, key).then(() => page.reload())),
+      button(t("remove"), () => ask(titleOf(account), quiet(t("accounts.remove.hint")), (_, key) => remove(page, account, false, key), submit(t("remove"), "danger")), "ghost danger"),
+    ],
+  ];
+  const element = panel({ title: titleOf(account), icon: "card", hint: name, actions },
+    bar(badge(t(is_active ? "accounts.active" : "accounts.inactive"), is_active ? "dot good" : "dot warn"), accepted > 0 && badge(t("accounts.accepted", { count: accepted }))),
+    !account.is_usable && callout("bad", t("accounts.unusable")),
+    rejected > 0 && callout("warn", t("accounts.rejected", { count: rejected })),
+    kind === "stripe_connect" && quiet(t("accounts.fee", { id: settings.account_id, percent: (settings.fee_percent ?? "0").replace(/[ %]+$/, ""), fixed: settings.fee_fixed ?? "0" })),
+    webhook(kind, account.webhook_url), outcome);
+  element.dataset.account = name;
+  return element;
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  const { params, session, signal } = page;
+  /** @type {Api["PaymentAccounts"]} */
+  const all = await get("/v1/payment-accounts", signal);
+  const names = [...await organisers(session, signal), ...all.accounts.map((one) => one.organiser)];
+  const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
+  /** @type {Api["PaymentAccounts"]} */
+  const { configured } = session.organiser ? all : await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, signal);
+  const accounts = all.accounts.filter((one) => one.organiser === organiser || one.kind === "stripe_platform");
+  const options = [...new Set([...names, organiser, ""])].map((name) => [name, name || t("settings.unnamed")]);
+  const chooser = select({ onchange: () => (location.hash = `#/payment-accounts?${new URLSearchParams({ ...params, organiser: chooser.value })}`) }, options, organiser);
+  page.heading({
+    back: params.then?.startsWith("#/") ? [t("page.checklist"), params.then] : undefined,
+    actions: [
+      !session.organiser && options.length > 1 && h("div", { class: "inline" }, field(t("event.organiser"), chooser)),
+      page.may("money:refund") && button(t("accounts.add"), () => editAccount(page, all, organiser), "primary"),
+    ],
+  });
+  return h("div", { class: "stack" },
+    configured.length > 0 && callout("info", t("accounts.configured", { names: configured.join(", ") })),
+    accounts.length ? [quiet(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
+      : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))));
+}

@@ -1,0 +1,70 @@
+// Payment accounts: Stripe Connect, the connection test, an event's choice and removal.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+
+import { go, inspect, press, rig, tab } from "./browser.mjs";
+import { read } from "./node.mjs";
+
+test("an operator connects an organiser through Stripe Connect, who sees the fee and binds an event", async (t) => {
+  const { node } = rig;
+  let connected;
+  const stripe = createServer(({ headers }, response) => {
+    connected = headers["stripe-account"];
+    const isKnown = headers.authorization === "Bearer sk_test_right";
+    response.writeHead(isKnown ? 200 : 401, { "request-id": "req_7", connection: "close" });
+    response.end(JSON.stringify(isKnown ? { object: "list", data: [] } : { error: { type: "invalid_request_error", message: "Invalid API Key" } }));
+  }).listen(0, "127.0.0.1");
+  await once(stripe, "listening");
+  t.after(() => stripe.close());
+  const { event_id } = await node.call("POST", "/v1/events?name=Gala&organiser=Opera&dedupe=true", read("node/tests/plans/hall.json"));
+
+  const operator = await tab(t);
+  const dialog = operator.getByRole("dialog");
+  await go(operator, "#/payment-accounts?organiser=Opera");
+  await inspect(operator, "accounts-empty");
+  await press(operator, "Connect an account");
+  await dialog.locator("[name=kind]").selectOption("wechatpay");
+  await inspect(operator, "accounts-wechatpay");
+  await dialog.locator("[name=kind]").selectOption("stripe_platform");
+  await dialog.getByLabel("API address").fill(`http://127.0.0.1:${stripe.address().port}`);
+  await dialog.getByLabel("Secret key").fill("sk_test_wrong");
+  await dialog.getByLabel("Webhook signing secret").fill("whsec_1");
+  await press(dialog, "Test");
+  await dialog.getByText(/req_7/).waitFor();
+  await inspect(operator, "accounts-refused");
+  await dialog.getByLabel("Secret key").fill(" sk_test_right ");
+  const address = await dialog.locator("code").textContent();
+  await press(dialog, "Save");
+  await operator.locator("[data-account]").getByText(address).waitFor();
+
+  await press(operator, "Connect an account");
+  await dialog.locator("[name=kind]").selectOption("stripe_connect");
+  await dialog.getByLabel("Connected account ID").fill("acct_1");
+  await dialog.getByLabel("Platform fee in percent").fill("2,5");
+  await press(dialog, "Save");
+  await operator.getByText(/fee is 2,5%/).waitFor();
+  await inspect(operator, "accounts-list");
+
+  const organiser = await tab(t, { key: await node.organiser("Opera") });
+  await go(organiser, "#/payment-accounts");
+  await press(organiser, "Test");
+  await organiser.getByText("The connection works").waitFor();
+  assert.equal(connected, "acct_1");
+  assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), ["Test"]);
+  await go(organiser, `#/events/${event_id}/checklist`);
+  await press(organiser.locator("[data-item=payments].done"), "Choose accounts");
+  await organiser.getByLabel("Use the organiser's default accounts").uncheck();
+  await inspect(organiser, "accounts-choice");
+  await press(organiser, "Save");
+  await organiser.getByRole("dialog").waitFor({ state: "detached" });
+  assert.ok((await node.call("GET", `/v1/events/${event_id}/payment-accounts`)).is_bound);
+
+  await press(operator.locator("[data-account^=stripe-connect]"), "Remove");
+  await press(dialog, "Remove");
+  await operator.getByText("The account was deleted").waitFor();
+  await organiser.reload();
+  await organiser.locator("[data-item=payments].missing").waitFor();
+});

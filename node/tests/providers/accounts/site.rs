@@ -1,0 +1,231 @@
+//! A cluster with a configured sandbox and two organisers, each with one event.
+
+use std::sync::Arc;
+
+use cluster::components::WallClock;
+use onsale::config::Config;
+use payments::account::wire::Message;
+use proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use serde_json::{Value, json};
+use tools::load::connect::{Bearer, MachineClock};
+use tools::load::keys::Keys;
+use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::local::Local;
+
+use crate::providers::browser;
+use crate::providers::server::Reply;
+use crate::providers::stage::{PATIENCE, Stage};
+use crate::providers::twins::FRONT;
+
+const PRICES: &str =
+    "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+
+pub struct Site {
+    pub local: Local,
+    pub operator: String,
+    partner: String,
+    sandbox: Stage,
+    keys: std::cell::RefCell<Keys>,
+}
+
+pub struct Organiser {
+    pub key: String,
+    pub event: u64,
+}
+
+impl Site {
+    pub fn start(nodes: usize, allow_private: &[&str]) -> (Site, Organiser, Organiser) {
+        let (mut base, sandbox) = (Config::default(), Stage::new("sandbox"));
+        base.payment.providers = vec![sandbox.config.clone()];
+        base.post.inside = allow_private.iter().map(|it| (*it).into()).collect();
+        let local = crate::nodes::start(nodes, base);
+        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+        let site = Site {
+            operator: local.operator_key().into(),
+            partner: local.api().partner("A shop").unwrap().key,
+            keys: Keys::new(7, &wall).into(),
+            local,
+            sandbox,
+        };
+        let (opera, club) = (site.organiser("Opera"), site.organiser("Club"));
+        (site, opera, club)
+    }
+
+    fn organiser(&self, name: &str) -> Organiser {
+        let made = self.done(
+            &self.operator,
+            "POST /v1/keys",
+            json!({ "role": "organiser", "organiser": name }),
+        );
+        let plan = serde_json::from_str(include_str!("../../plans/hall.json")).unwrap();
+        let event = self.done(
+            &self.operator,
+            &format!("POST /v1/events?name=Gala&dedupe=true&organiser={name}"),
+            plan,
+        );
+        let (event, api) = (event["event_id"].as_u64().unwrap(), self.local.api());
+        api.set_prices(event, PRICES).unwrap();
+        api.command(event, "open").unwrap();
+        Organiser {
+            key: made["key"].as_str().unwrap().into(),
+            event,
+        }
+    }
+
+    fn visit(&self, method: &str, url: &str, message: &Message) -> Reply {
+        let node = &self.local.nodes()[0].http_address;
+        browser::send(
+            method,
+            &format!("http://{node}{}", url.trim_start_matches(FRONT)),
+            message,
+        )
+    }
+
+    pub fn call(&self, key: &str, route: &str, body: Value) -> (u16, Value) {
+        let (method, path) = route.split_once(' ').unwrap();
+        let body = if body.is_null() {
+            String::new()
+        } else {
+            body.to_string()
+        };
+        let request =
+            Reply::text(0, body).header("authorization", format!("Bearer {key}").as_str());
+        let reply = self.visit(method, path, &request.message);
+        (
+            reply.status,
+            serde_json::from_slice(&reply.message.body).unwrap_or_default(),
+        )
+    }
+
+    #[track_caller]
+    pub fn done(&self, key: &str, route: &str, body: Value) -> Value {
+        let (status, answer) = self.call(key, route, body);
+        assert!(status < 300, "{route}: {answer}");
+        answer
+    }
+
+    #[track_caller]
+    pub fn refused(&self, key: &str, route: &str, body: Value, why: &str) {
+        let (status, answer) = self.call(key, route, body);
+        assert!(
+            status >= 400 && answer.to_string().contains(why),
+            "{route}: {answer}"
+        );
+    }
+
+    pub fn offered(&self, event: u64) -> Value {
+        self.done(
+            &self.operator,
+            &format!("GET /v1/events/{event}/payment-accounts"),
+            Value::Null,
+        )["accounts"]
+            .take()
+    }
+
+    /// Holds a seat and starts its payment.
+    pub fn start_payment(&self, event_id: u64, provider: &str) -> Result<Payment, tonic::Status> {
+        let mut keys = self.keys.borrow_mut();
+        keys.tick(tokio::time::Instant::now());
+        let (hold, key, nodes) = (keys.make(), keys.make(), self.local.partner_addresses());
+        self.sandbox.runtime.block_on(async {
+            let place = Call::PlaceHold {
+                pass: String::new(),
+                hold,
+                buyer: hold,
+                ttl_s: 0,
+                lines: vec![Line::best(1)],
+            };
+            let client = Client::unary(
+                &self.local.net().unwrap(),
+                &nodes,
+                Bearer::new(&self.partner).unwrap(),
+            );
+            let held = client.unwrap().call(event_id, hold, place, PATIENCE).await;
+            assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
+            let mut request = tonic::Request::new(StartPaymentRequest {
+                event_id,
+                idempotency_key: key.to_vec().into(),
+                hold_id: hold.to_vec().into(),
+                provider: provider.into(),
+                ..Default::default()
+            });
+            request.metadata_mut().insert(
+                "authorization",
+                format!("Bearer {}", self.partner).parse().unwrap(),
+            );
+            let mut client = PaymentsServiceClient::connect(format!("http://{}", nodes[0]))
+                .await
+                .unwrap();
+            Ok(client
+                .start_payment(request)
+                .await?
+                .into_inner()
+                .payment
+                .unwrap())
+        })
+    }
+
+    pub fn state(&self, event: u64, payment: &Payment) -> PaymentState {
+        let (order, bearer) = (
+            payment.order_id[..].try_into().unwrap(),
+            Bearer::new(&self.partner).unwrap(),
+        );
+        self.sandbox.runtime.block_on(async {
+            let payments = Payments::new(
+                &self.local.net().unwrap(),
+                &self.local.partner_addresses(),
+                &bearer,
+            )
+            .unwrap();
+            payments
+                .stands(event, &order)
+                .await
+                .unwrap()
+                .unwrap()
+                .state()
+        })
+    }
+
+    /// Pays on the provider's page, and does not return to the shop.
+    pub fn pay(&self, stage: &Stage, payment: &Payment) {
+        assert!(
+            stage.pay(
+                &browser::next(&self.visit("GET", &payment.url, &Message::default())).unwrap()
+            )
+        );
+    }
+
+    /// Sends the provider's pending webhooks to each of these accounts.
+    pub fn deliver(&self, stage: &Stage, accounts: &[&str]) {
+        let webhooks = std::mem::take(&mut stage.server.books().news);
+        assert!(!webhooks.is_empty());
+        for account in accounts {
+            for webhook in &webhooks {
+                let reply = self.visit("POST", &format!("/payments/{account}/webhook"), webhook);
+                assert!(
+                    reply.status < 300,
+                    "{account}: {}",
+                    String::from_utf8_lossy(&reply.message.body)
+                );
+            }
+        }
+    }
+
+    pub fn buy(&self, event: u64, stage: &Stage, account: &str) -> Payment {
+        let payment = self.start_payment(event, account).unwrap();
+        self.pay(stage, &payment);
+        self.deliver(stage, &[account]);
+        assert_eq!(self.state(event, &payment), PaymentState::Paid, "{account}");
+        payment
+    }
+
+    pub fn cancel(&self, event: u64, payment: &Payment) {
+        let order = uuid::Uuid::from_slice(&payment.order_id).unwrap();
+        self.done(
+            &self.operator,
+            &format!("POST /v1/events/{event}/orders/{order}/cancel"),
+            Value::Null,
+        );
+    }
+}
