@@ -1,7 +1,8 @@
 //! The basket and the checkout, on the one page `/c/TOKEN`.
 //!
 //! The token (`basket`) names a hold and carries what the buyer has typed. Every request reads the hold's `state` from
-//! the engine, and shows the `form` or one of the `status` pages. Pickers create a basket with [`place`].
+//! the engine, and shows the `form`, a `pending` payment or one of the `status` pages. Pickers create a basket with
+//! [`place`].
 
 mod basket;
 mod change;
@@ -10,14 +11,16 @@ mod form;
 mod group;
 mod holding;
 mod limits;
+mod methods;
 mod payment;
+mod pending;
 mod state;
 mod status;
 mod summary;
 
-pub use form::provider_choices;
 pub use holding::{Selection, held_seats, hold, place};
 pub use limits::with_codes;
+pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 
 use crate::prelude::*;
 use basket::Basket;
@@ -27,6 +30,7 @@ use state::{Held, State};
 pub fn routes(routes: &mut Routes) {
     routes.get("/c/{token}", show);
     routes.post("/c/{token}", submit);
+    routes.get("/o/{token}/payment", pending::reopen);
 }
 
 async fn show(cx: Context) -> Reply {
@@ -36,10 +40,14 @@ async fn show(cx: Context) -> Reply {
 
 async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
     match state::read(cx, basket).await? {
-        State::Held(held) if held.hold.open_payment.is_some() => {
-            status::paying(cx, basket, &held, problems).await
-        }
-        State::Held(held) => form::show(cx, basket, &held, problems).await,
+        State::Held(held) => match &held.hold.open_payment {
+            Some(open) if state::is_pending(&held.hold) => {
+                pending::show(cx, basket, &held, open, problems).await
+            }
+            Some(_) => status::paying(cx, basket, &held, problems).await,
+            None => form::show(cx, basket, &held, problems).await,
+        },
+        State::Overdue(order_id) => cx.redirect(basket.order_path(cx, &order_id)),
         State::Settling => status::settling(cx, basket).await,
         state @ (State::Ended { .. } | State::Cancelled) => {
             status::ended(cx, basket, &state, problems).await
@@ -93,6 +101,11 @@ async fn act(
     let action = cx.value("do");
     basket.remember(&held.hold);
     match (action, &held.hold.open_payment) {
+        ("withdraw", Some(open)) if open.transfer.is_some() => basket.id.release(cx).await?,
+        // The buttons of an older page must not give up tickets whose money is on its way.
+        _ if state::is_pending(&held.hold) => {}
+        ("switch", Some(open)) => payment::abandon(cx, basket, open).await?,
+        ("switch" | "withdraw", None) => {}
         ("extend", _) => change::extend(cx, basket, &held).await?,
         ("release", _) => basket.id.release(cx).await?,
         ("pay", Some(open)) => return payment::resume(cx, basket, &held, open).await,

@@ -88,6 +88,21 @@ impl OrderLink {
             .is_some_and(|(start, cookie)| cookie.starts_with(&start))
     }
 
+    /// Returns a buyer cookie from which `new` makes links with the same owner.
+    pub fn browser(&self, cx: &Context) -> [u8; 16] {
+        let mut cookie = cx.buyer_cookie().unwrap_or_default();
+        cookie[..8].copy_from_slice(&self.browser.unwrap_or_default());
+        cookie
+    }
+
+    pub async fn payment(&self, cx: &Context) -> Result<api::Payment, Refusal> {
+        let request = api::GetPaymentRequest {
+            event_id: self.event_id,
+            order_id: self.id(),
+        };
+        Ok(cx.call(request).await?.payment.unwrap_or_default())
+    }
+
     pub fn ticket(&self, ticket: &api::Ticket) -> TicketLink {
         TicketLink {
             event_id: self.event_id,

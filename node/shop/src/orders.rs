@@ -11,6 +11,9 @@ mod sign_in_pages;
 mod ticket;
 mod ticket_card;
 
+pub use qr::text_code;
+pub use recent::add as remember;
+
 use crate::order_link::Order;
 use crate::prelude::*;
 

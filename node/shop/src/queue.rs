@@ -79,6 +79,12 @@ pub fn buyer(cx: &Context, event_id: u64) -> [u8; 16] {
         .map_or_else(|| join::anonymous_key(cx, event_id), |entry| entry.visitor)
 }
 
+/// Returns the people whom a buyer named in a high-demand queue, if this is that buyer's browser.
+pub fn named_by(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::Holder> {
+    let entry = Entry::of_cookie(cx, event_id).filter(|it| it.is_binding && it.visitor == buyer);
+    entry.map(|entry| entry.holders("")).unwrap_or_default()
+}
+
 /// Claims the visitor's pass. The place comes from the parameter `place`, or else from the cookie.
 pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     if cx.event(event_id).await?.waiting_room.is_none() {

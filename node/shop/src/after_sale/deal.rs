@@ -42,9 +42,7 @@ impl Purchase {
     ) -> Reply {
         let (due, refund_least, link) = (quoted(cx, "due")?, quoted(cx, "refund")?, self.link);
         if due > 0
-            && !offered
-                .offer
-                .providers
+            && !providers(offered)
                 .iter()
                 .any(|provider| provider.name == cx.value("provider"))
         {
@@ -62,6 +60,7 @@ impl Purchase {
             },
             provider: cx.value("provider").into(),
             return_url: return_url.clone(),
+            options: checkout::page_options(cx, &contact.mail),
             contact: (!contact.mail.is_empty()).then(|| Box::new(contact)),
             holders,
             ..Default::default()
@@ -130,18 +129,17 @@ fn page_hash(cx: &Context) -> [u8; 32] {
     cx.keyed_hash("deal page", &[without_language.as_bytes()])
 }
 
-async fn payment(cx: &Context, link: OrderLink) -> Result<api::Payment, Refusal> {
-    let request = api::GetPaymentRequest {
-        event_id: link.event_id,
-        order_id: link.id(),
-    };
-    Ok(cx.call(request).await?.payment.unwrap_or_default())
+/// Returns the ways to pay. Neither an exchange nor a resale can wait for a bank transfer.
+fn providers(offered: &Offered) -> Vec<api::ProviderOffer> {
+    let mut providers = offered.offer.providers.clone();
+    providers.retain(|provider| provider.name != checkout::BANK_TRANSFER);
+    providers
 }
 
 /// Renders the way back to a payment that this browser has started on this page, so that it does not pay twice.
 pub async fn resumption(cx: &Context) -> Option<Markup> {
     let open = OpenPayment::read(cx).filter(|open| open.page == page_hash(cx))?;
-    let (hint, url, label) = match payment(cx, open.link).await.ok()?.state() {
+    let (hint, url, label) = match open.link.payment(cx).await.ok()?.state() {
         api::PaymentState::Awaiting => (
             cx.t("checkout.paying_hint"),
             open.url,
@@ -161,7 +159,7 @@ pub async fn resumption(cx: &Context) -> Option<Markup> {
 
 /// Renders the quoted amounts as hidden fields, and the choice of provider if there is one.
 pub fn fields(cx: &Context, offered: &Offered, due: i64, refund: i64) -> Markup {
-    let providers = &offered.offer.providers;
+    let providers = &providers(offered);
     html! {
         input type="hidden" name="due" value=(due);
         input type="hidden" name="refund" value=(refund);
@@ -181,7 +179,7 @@ pub async fn outcome(cx: Context) -> Reply {
     let purchase: Purchase = cx.open("deal", cx.param("token"))?;
     let (link, event_id) = (purchase.link, purchase.link.event_id);
     // The payment is read first, so an order that it has placed is found.
-    let payment = match payment(&cx, link).await {
+    let payment = match link.payment(&cx).await {
         Err(refusal) if refusal.is("UNKNOWN_PAYMENT") => api::Payment::default(),
         result => result?,
     };
@@ -202,7 +200,9 @@ pub async fn outcome(cx: Context) -> Reply {
     let is_open = refund == 0
         && matches!(
             payment.state(),
-            api::PaymentState::Awaiting | api::PaymentState::Closing
+            api::PaymentState::Awaiting
+                | api::PaymentState::Processing
+                | api::PaymentState::Closing
         );
     if purchase.is_reserved && !is_open {
         reservation::release(&cx, link).await;
@@ -232,6 +232,8 @@ pub async fn outcome(cx: Context) -> Reply {
                     p { (cx.tf("after.too_late", &[("amount", &money(&cx, &offered, refund))])) }
                 } @else if payment.unmatched > 0 {
                     p { (cx.tf("checkout.unmatched", &[("amount", &money(&cx, &offered, payment.unmatched))])) }
+                } @else if !payment.refusal.is_empty() {
+                    p { (cx.t("after.refused")) }
                 } @else {
                     p { (cx.t("after.not_paid")) }
                 }

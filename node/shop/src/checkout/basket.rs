@@ -38,6 +38,8 @@ pub struct Basket {
     /// In a high-demand sale, the only people who may get these tickets.
     pub registered: Option<Vec<Holder>>,
     pub details: Details,
+    /// When the order link of a slow payment led back here, which renews the basket's link. Otherwise 0.
+    pub reopened_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -112,7 +114,11 @@ impl Basket {
             .iter()
             .take(6)
             .fold(0, |ms, byte| ms << 8 | u64::from(*byte));
-        cx.seal(PURPOSE, self, created_ms + LIFETIME_MS)
+        cx.seal(
+            PURPOSE,
+            self,
+            self.reopened_ms.max(created_ms) + LIFETIME_MS,
+        )
     }
 
     pub fn path(&self, cx: &Context) -> String {

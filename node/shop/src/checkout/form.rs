@@ -3,10 +3,11 @@
 use super::basket::Basket;
 use super::details::{DOCUMENT_MAX, NAME_MAX, Problems};
 use super::limits::TICKETS_MAX;
-use super::state::Held;
+use super::methods::{BANK_TRANSFER, provider_choices};
+use super::state::{self, Held};
 use super::summary::{self, seat_name};
 use crate::prelude::*;
-use crate::{sandbox, sign_in};
+use crate::sign_in;
 
 struct Form<'a> {
     cx: &'a Context,
@@ -73,8 +74,14 @@ pub async fn show(cx: &Context, basket: &Basket, held: &Held, problems: &Problem
 /// Says why the buyer is looking at the form again.
 async fn note(cx: &Context, basket: &Basket, held: &Held) -> Result<Markup, Error> {
     if cx.has("returned") {
-        let money = summary::stray_money(cx, basket).await?;
-        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, cx.t("checkout.not_paid"))));
+        let payments = state::payments(cx, basket).await?;
+        let money = summary::stray_money(cx, basket, &payments).await?;
+        let why = match payments.iter().max_by_key(|it| it.started_at_ms) {
+            Some(last) if last.was_processing => cx.t("pending.debit.failed"),
+            Some(last) if !last.refusal.is_empty() => cx.t("checkout.refused"),
+            _ => cx.t("checkout.not_paid"),
+        };
+        return Ok(money.unwrap_or_else(|| ui::notice(Tone::Warning, why)));
     }
     Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
         ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
@@ -467,9 +474,10 @@ impl Form<'_> {
         let Form {
             cx, basket, held, ..
         } = *self;
-        let providers = &held.offered.offer.providers;
+        let providers = &held.providers(basket);
+        let is_obvious = providers.len() < 2 && providers.iter().all(|it| it.name != BANK_TRANSFER);
         html! {
-            section id="providers" class="card" hidden[providers.len() < 2 || held.due() == 0] data-live {
+            section id="providers" class="card" hidden[is_obvious || held.due() == 0] data-live {
                 h2 id="providers-title" { (cx.t("checkout.payment")) }
                 fieldset.choices aria-labelledby="providers-title" {
                     (provider_choices(cx, providers, &basket.details.provider))
@@ -485,8 +493,10 @@ impl Form<'_> {
             Some(cx.explain(&Refusal::new("EVENT_CANCELLED")))
         } else if held.hold.has_no_entry || held.hold.entry_ended_ms.is_some() {
             Some(cx.t("checkout.no_entry").into())
+        } else if self.basket.registered.as_ref().is_some_and(Vec::is_empty) {
+            Some(cx.t("pending.other_browser").into())
         } else {
-            (held.due() > 0 && held.offered.offer.providers.is_empty())
+            (held.due() > 0 && held.providers(self.basket).is_empty())
                 .then(|| cx.t("checkout.no_provider").into())
         }
     }
@@ -524,32 +534,6 @@ impl Form<'_> {
             button id="release" class="button quiet small wide" name="do" value="release" formnovalidate {
                 (cx.t("checkout.release"))
             }
-        }
-    }
-}
-
-/// Returns a radio button for each provider. The first is selected unless another is `chosen`.
-pub fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: &str) -> Markup {
-    let chosen = providers
-        .iter()
-        .position(|it| it.name == chosen)
-        .unwrap_or(0);
-    let label = |provider: &api::ProviderOffer| {
-        let known = if provider.name == sandbox::PROVIDER {
-            Some(cx.t("sandbox.name"))
-        } else {
-            cx.text(&format!("checkout.provider.{}", provider.kind))
-        };
-        let is_ambiguous = providers
-            .iter()
-            .filter(|other| other.kind == provider.kind)
-            .count()
-            > 1;
-        html! { span.grow { b { (known.unwrap_or(&provider.name)) } @if is_ambiguous { small { (provider.name) } } } }
-    };
-    html! {
-        @for (at, provider) in providers.iter().enumerate() {
-            (ui::choice("radio", "provider", &provider.name, at == chosen, label(provider)))
         }
     }
 }

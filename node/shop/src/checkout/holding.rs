@@ -5,7 +5,7 @@
 use super::basket::{Basket, BasketId};
 use super::details::Holder;
 use super::limits::{self, Unpaid};
-use super::state::is_gone;
+use super::state::{is_gone, is_pending};
 use crate::offer;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
@@ -77,6 +77,8 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
     };
     id.read(cx, event_id)
         .await
+        .ok()
+        .filter(|hold| !is_pending(hold))
         .map(|hold| hold.seats)
         .unwrap_or_default()
 }
@@ -235,6 +237,8 @@ async fn earlier_basket(
     candidates.dedup();
     for id in candidates {
         match id.read(cx, id.event_id).await {
+            // A buyer can order more while the money for the first order is on its way.
+            Ok(hold) if is_pending(&hold) && id != new.id => {}
             Ok(hold) => return Ok(Some((id, hold))),
             Err(refusal) if is_gone(&refusal) => {}
             Err(refusal) => return Err(refusal.into()),

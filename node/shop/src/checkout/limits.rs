@@ -10,7 +10,7 @@ use futures::future::join_all;
 use tokio::sync::OwnedMutexGuard;
 
 use super::basket::{Basket, BasketId};
-use super::state::is_gone;
+use super::state::{is_gone, is_pending};
 use crate::prelude::*;
 use crate::{offer, sign_in};
 
@@ -130,6 +130,13 @@ impl Unpaid {
         let holds = join_all(calls).await;
         for (entry, hold) in self.0.iter_mut().zip(holds) {
             entry.tickets = match hold {
+                // A debit has been authorised, whereas a transfer is only a promise.
+                Ok(hold)
+                    if is_pending(&hold)
+                        && hold.open_payment.iter().all(|it| it.transfer.is_none()) =>
+                {
+                    0
+                }
                 Ok(hold) => hold.tickets.len() as u32,
                 Err(refusal) if is_gone(&refusal) => 0,
                 Err(refusal) => return Err(refusal.into()),
@@ -169,7 +176,7 @@ pub async fn with_codes<T>(
     result
 }
 
-/// Runs an order that costs no real money, and so could flood an inbox or empty a hall. It counts unless it is refused.
+/// Runs an order that takes no money now, and so could flood an inbox or empty a hall. It counts unless it is refused.
 pub async fn free_order<T>(
     cx: &Context,
     basket: &Basket,

@@ -5,6 +5,7 @@
 
 use super::basket::Basket;
 use super::details::{DOCUMENT_MAX, Details, Holder, NAME_MAX, Problems};
+use super::methods::{BANK_TRANSFER, page_options};
 use super::state::Held;
 use super::{change, limits};
 use crate::prelude::*;
@@ -26,18 +27,21 @@ pub async fn start(
     if !problems.is_empty() {
         return Ok(None);
     }
-    let providers = &held.offered.offer.providers;
+    let (providers, chosen) = (held.providers(basket), &basket.details.provider);
     let provider = match providers
         .iter()
-        .find(|it| it.name == basket.details.provider)
+        .find(|it| it.name == *chosen)
         .or(providers.first())
     {
+        Some(other) if other.name != *chosen && !chosen.is_empty() && held.due() > 0 => {
+            return Err(Error::Invalid(cx.t("checkout.method_gone").into()));
+        }
         Some(provider) => provider.name.as_str(),
         None if held.due() == 0 => "",
         None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
     };
     let started = next_attempt(cx, basket, held, provider);
-    if held.price.total == 0 || provider == sandbox::PROVIDER {
+    if held.price.total == 0 || [sandbox::PROVIDER, BANK_TRANSFER].contains(&provider) {
         limits::free_order(cx, basket, &contact.mail, started).await
     } else {
         started.await
@@ -58,7 +62,16 @@ async fn next_attempt(
         let mut request = request(cx, basket, order_id, provider);
         describe(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
+            // The next attempt would be refused as this one has just been.
+            Ok(Some(payment))
+                if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms =>
+            {
+                return Err(Error::Invalid(cx.t("after.unsupported").into()));
+            }
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
+            // It was abandoned. A season ticket is also closing once it is paid.
+            Ok(Some(payment))
+                if payment.state() == api::PaymentState::Closing && !basket.id.is_season() => {}
             Ok(payment) => return page_url(cx, basket, payment),
             Err(Error::Refused(refusal)) if is_used_attempt(&refusal) => {
                 if let Some(open) = basket.id.read(cx, basket.id.event_id).await?.open_payment {
@@ -102,6 +115,19 @@ pub async fn resume(
     }
 }
 
+/// Gives up the open payment, and keeps the seats for another.
+pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Result<(), Error> {
+    let request = api::AbandonPaymentRequest {
+        event_id: basket.id.event_id,
+        order_id: open.order_id.clone(),
+    };
+    let payment = cx.call(request).await?.payment.unwrap_or_default();
+    if payment.state() == api::PaymentState::Awaiting {
+        return Err(Error::Invalid(cx.t("checkout.on_its_way").into()));
+    }
+    Ok(())
+}
+
 fn request(
     cx: &Context,
     basket: &Basket,
@@ -114,6 +140,10 @@ fn request(
         provider: provider.into(),
         return_url: return_url(cx, basket, &order_id),
         idempotency_key: order_id,
+        options: page_options(
+            cx,
+            &sign_in::address(&basket.details.email).unwrap_or_default(),
+        ),
         ..Default::default()
     }
 }

@@ -3,6 +3,7 @@
 use futures::future::join_all;
 
 use super::basket::Basket;
+use super::methods::BANK_TRANSFER;
 use crate::offer::{self, Offered};
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
@@ -14,6 +15,8 @@ pub enum State {
     Settling,
     /// The buyer has released the seats, so the payment cannot buy them, although the provider has not closed it yet.
     Cancelled,
+    /// The seats are no longer kept for this order, whose debit is still pending.
+    Overdue(Bytes),
     Ordered(Bytes),
     Ended {
         is_expired: bool,
@@ -96,6 +99,13 @@ impl Held {
         Some(self.plan.as_ref()?.seat(api::SeatRef { section, seat })?.1)
     }
 
+    /// Returns the ways to pay. The events of a season ticket cannot wait for a bank transfer.
+    pub fn providers(&self, basket: &Basket) -> Vec<api::ProviderOffer> {
+        let mut providers = self.offered.offer.providers.clone();
+        providers.retain(|it| it.name != BANK_TRANSFER || !basket.id.is_season());
+        providers
+    }
+
     pub fn due(&self) -> i64 {
         self.price.total - self.credit
     }
@@ -161,6 +171,12 @@ pub async fn voucher_credit(
     }
 }
 
+/// Returns whether a hold waits for a bank transfer or a debit.
+pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
+    let open = hold.open_payment.as_ref();
+    open.is_some_and(|payment| payment.state() == api::PaymentState::Processing)
+}
+
 pub fn is_gone(refusal: &Refusal) -> bool {
     [
         "HOLD_EXPIRED",
@@ -189,7 +205,9 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
         return Ok(State::Ordered(order_id.into()));
     }
     match paid(cx, basket).await? {
-        Some(State::Settling) if ending.is("HOLD_RELEASED") && !id.is_season() => {
+        Some(State::Settling | State::Overdue(_))
+            if ending.is("HOLD_RELEASED") && !id.is_season() =>
+        {
             return Ok(State::Cancelled);
         }
         Some(state) => return Ok(state),
@@ -219,12 +237,18 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
 
 /// Returns the state of a basket that is paid, or may be.
 async fn paid(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
-    Ok(payments(cx, basket)
-        .await?
+    use api::PaymentState::{Awaiting, Closing, Paid, Processing};
+    let mut payments = payments(cx, basket).await?;
+    // An abandoned attempt may still be closing when a later one is paid.
+    payments.sort_by_key(|payment| payment.state() != Paid);
+    Ok(payments
         .into_iter()
         .find_map(|payment| match payment.state() {
-            api::PaymentState::Paid => Some(State::Ordered(payment.order_id)),
-            api::PaymentState::Awaiting | api::PaymentState::Closing => Some(State::Settling),
+            Paid => Some(State::Ordered(payment.order_id)),
+            Closing if payment.was_processing && payment.transfer.is_none() => {
+                Some(State::Overdue(payment.order_id))
+            }
+            Awaiting | Processing | Closing => Some(State::Settling),
             _ => None,
         }))
 }

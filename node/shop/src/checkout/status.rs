@@ -2,7 +2,7 @@
 
 use super::basket::Basket;
 use super::details::Problems;
-use super::state::{Held, State};
+use super::state::{Held, State, payments};
 use super::{change, summary};
 use crate::prelude::*;
 
@@ -29,7 +29,7 @@ pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
         .await
 }
 
-/// Leads back to the open payment, and offers no other.
+/// Leads back to the open payment, which the buyer must give up before starting another.
 pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Problems) -> Reply {
     let has_returned = cx.has("returned");
     let hint = if held.offered.offer.sends_email {
@@ -41,6 +41,7 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &Held, problems: &Probl
         button id="resume" class={ "button wide" @if !has_returned { " primary" } } name="do" value="pay" {
             (cx.t("checkout.resume"))
         }
+        button id="switch" class="button wide" name="do" value="switch" { (cx.t("checkout.switch")) }
         p class="small muted" { (cx.t("checkout.cancel_hint")) }
         button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
     };
@@ -76,7 +77,8 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Prob
         cx.t("checkout.released")
     };
     let event = cx.event(basket.id.event_id).await.ok();
-    let money = summary::stray_money(cx, basket).await?;
+    let payments = payments(cx, basket).await?;
+    let money = summary::stray_money(cx, basket, &payments).await?;
     let body = html! {
         @if let Some(event) = &event { (ui::event_header(cx, event)) }
         div class="card center" {
@@ -85,6 +87,8 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Prob
             (problems.notice())
             @if let Some(money) = money {
                 (money)
+            } @else if payments.iter().any(|payment| payment.transfer.is_some()) {
+                p.muted { (cx.t("pending.transfer.ended")) }
             } @else if matches!(state, State::Cancelled) {
                 p.muted data-wait="settling" { (cx.t("checkout.cancelled_hint")) }
             } @else {

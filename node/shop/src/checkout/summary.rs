@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::basket::{Basket, fingerprint};
-use super::state::{self, Held, add_parts};
+use super::state::{Held, add_parts};
 use crate::prelude::*;
 use crate::{offer, plan, terms};
+
+const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
     Page::new(cx, title)
@@ -13,6 +15,13 @@ pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
         .style("checkout.css")
         .script("checkout.js")
         .step(2)
+}
+
+/// Writes a deadline with the venue's time zone, because the buyer may be in another.
+pub fn deadline(cx: &Context, held: &Held, at_ms: u64) -> String {
+    let zone = held.offered.event.time_zone.as_str();
+    let name = if zone.is_empty() { "UTC" } else { zone };
+    format!("{} ({name})", cx.date_time(at_ms, zone))
 }
 
 pub fn timer(cx: &Context, held: &Held) -> Markup {
@@ -27,8 +36,12 @@ pub fn timer(cx: &Context, held: &Held) -> Markup {
             span.timer {
                 (ui::icon("clock"))
                 span {
-                    (cx.t("checkout.reserved_for")) " " b role="timer" {
-                        (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000))
+                    @if held.left_ms() > COUNTDOWN_MS_MAX {
+                        (cx.tf("checkout.reserved_until", &[("time", &deadline(cx, held, held.hold.deadline_ms))]))
+                    } @else {
+                        (cx.t("checkout.reserved_for")) " " b role="timer" {
+                            (cx.tn("checkout.minutes", (held.left_ms() + 5_000) / 60_000))
+                        }
                     }
                 }
             }
@@ -135,8 +148,11 @@ pub fn totals(cx: &Context, basket: &Basket, held: &Held) -> Markup {
 }
 
 /// Reports money that arrived for a basket but bought no tickets.
-pub async fn stray_money(cx: &Context, basket: &Basket) -> Result<Option<Markup>, Error> {
-    let payments = state::payments(cx, basket).await?;
+pub async fn stray_money(
+    cx: &Context,
+    basket: &Basket,
+    payments: &[api::Payment],
+) -> Result<Option<Markup>, Error> {
     let refunds: i64 = payments
         .iter()
         .map(|payment| payment.refund_due + payment.refunded)
@@ -145,6 +161,12 @@ pub async fn stray_money(cx: &Context, basket: &Basket) -> Result<Option<Markup>
     let (key, amount) = match (refunds, unmatched) {
         (0, 0) => return Ok(None),
         (0, _) => ("checkout.unmatched", unmatched),
+        _ if payments
+            .iter()
+            .any(|it| it.transfer.is_some() && it.refund_due + it.refunded > 0) =>
+        {
+            ("pending.transfer.returned", refunds)
+        }
         _ if payments.iter().any(|payment| payment.refund_due > 0) => {
             ("checkout.refunding", refunds)
         }

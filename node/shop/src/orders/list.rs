@@ -65,7 +65,9 @@ impl Entry {
             order_id: link.id(),
             with_actions: false,
         };
-        let details = cx.call(request).await.ok()?;
+        let Ok(details) = cx.call(request).await else {
+            return Entry::pending(cx, link).await;
+        };
         let listed = api::ListedOrder {
             event_id: link.event_id,
             order: details.order,
@@ -74,6 +76,19 @@ impl Entry {
             ticket_count: details.tickets.len() as u32,
         };
         Some(Entry::of(cx, listed, true).await)
+    }
+
+    /// Returns the line of an order that waits for a bank transfer or a debit.
+    async fn pending(cx: &Context, link: OrderLink) -> Option<Entry> {
+        if link.payment(cx).await.ok()?.state() != api::PaymentState::Processing {
+            return None;
+        }
+        Some(Entry {
+            event: event(cx, link.event_id).await,
+            path: link.path(cx),
+            summary: cx.t("pending.listed").into(),
+            ending: None,
+        })
     }
 
     fn is_upcoming(&self) -> bool {
@@ -126,6 +141,9 @@ async fn of_buyer(cx: &Context, email: &str) -> Result<Markup, Error> {
             .await;
     let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
         entries.into_iter().partition(Entry::is_upcoming);
+    for link in recent::all(cx) {
+        upcoming.extend(Entry::pending(cx, link).await);
+    }
     upcoming.sort_by_key(|entry| entry.event.starts_at_ms);
     Ok(html! {
         div.row.between {

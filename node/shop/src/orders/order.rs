@@ -91,33 +91,35 @@ pub async fn page(cx: Context) -> Reply {
 
 /// Shows the payment of an order that has not been placed.
 async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
-    let response = cx
-        .call(api::GetPaymentRequest {
-            event_id: link.event_id,
-            order_id: link.id(),
-        })
-        .await?;
-    let payment = response.payment.unwrap_or_default();
+    let payment = link.payment(cx).await?;
+    let is_slow = payment.was_processing;
+    if is_slow && !cx.has("ended") {
+        return cx.redirect(format!("{}/payment", link.path(cx)));
+    }
     let is_over = payment.state() == api::PaymentState::Over;
-    let title = if is_over {
-        cx.t("orders.unpaid.over")
-    } else {
-        cx.t("orders.unpaid.checking")
+    let (title, text) = match (is_over, payment.transfer.is_some()) {
+        (true, true) => ("checkout.released", "pending.transfer.ended"),
+        (true, false) if payment.refund_due + payment.refunded > 0 => {
+            ("orders.unpaid.over", "orders.unpaid.refunded")
+        }
+        (true, false) => ("orders.unpaid.over", "orders.unpaid.unchanged"),
+        (false, false) if is_slow => ("pending.debit.title", "pending.debit.overdue"),
+        (false, _) => ("orders.unpaid.checking", "orders.unpaid.wait"),
     };
+    let is_brief = !is_over && (!is_slow || payment.transfer.is_some());
     let body = html! {
         (ui::event_header(cx, event))
-        h1 { (title) }
-        @if !is_over {
-            p.lead role="status" { (cx.t("orders.unpaid.wait")) }
-        } @else {
-            p.lead {
-                @if payment.refund_due + payment.refunded > 0 { (cx.t("orders.unpaid.refunded")) } @else { (cx.t("orders.unpaid.unchanged")) }
+        h1 { (cx.t(title)) }
+        p.lead role="status" { (cx.t(text)) }
+        @if is_over {
+            div.row {
+                a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) }
+                a.button href=(cx.url(format!("/e/{}", link.event_id))) { (cx.t("checkout.choose_others")) }
             }
-            p { a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) } }
         }
     };
-    let page = Page::new(cx, title).event(link.event_id).narrow();
-    let page = if is_over { page } else { page.refresh(3) };
+    let page = Page::new(cx, cx.t(title)).event(link.event_id).narrow();
+    let page = if is_brief { page.refresh(3) } else { page };
     page.show(body).await
 }
 

@@ -21,6 +21,16 @@ pub fn static_code(code: &str, label: &str) -> Option<Markup> {
     )
 }
 
+/// Encodes UTF-8 as plain bytes. The automatic mode could take some of them for Kanji.
+pub fn text_code(text: &str, label: &str) -> Option<Markup> {
+    (1..=13).find_map(|version| {
+        let mut bits = Bits::new(Version::Normal(version));
+        bits.push_byte_data(text.as_bytes()).ok()?;
+        bits.push_terminator(EcLevel::M).ok()?;
+        draw(bits, EcLevel::M, label)
+    })
+}
+
 pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> Option<Markup> {
     let code = value(rotating, now_ms)?;
     let level = if code.len() <= MEDIUM_BYTES_MAX {

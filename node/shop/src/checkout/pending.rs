@@ -1,0 +1,167 @@
+//! The page of a basket whose money takes days: the details for a bank transfer, or a debit that is pending.
+
+use super::basket::{Basket, BasketId};
+use super::details::{Holder, Problems};
+use super::state::{Held, is_gone};
+use super::summary;
+use crate::order_link::OrderLink;
+use crate::prelude::*;
+use crate::{format, orders, queue};
+
+/// Leads from the order link in an email back to the basket, on any device.
+pub async fn reopen(cx: Context) -> Reply {
+    let link = OrderLink::read(&cx, cx.param("token"))?;
+    let (event_id, payment) = (link.event_id, link.payment(&cx).await?);
+    let id = BasketId {
+        event_id,
+        other_event_ids: Vec::new(),
+        hold: payment.hold_id.to_vec(),
+    };
+    let hold = match id.read(&cx, event_id).await {
+        Ok(hold) if payment.was_processing && id.attempts(&cx).contains(&link.id()) => hold,
+        Err(refusal) if !is_gone(&refusal) => return Err(refusal.into()),
+        _ => return cx.redirect(format!("{}?ended=1", link.path(&cx))),
+    };
+    let mut basket = Basket {
+        id,
+        browser: link.browser(&cx),
+        reopened_ms: now_ms(),
+        ..Basket::default()
+    };
+    basket.remember(&hold);
+    if let Some(room) = queue::room(&cx, event_id).await? {
+        basket.tickets_max = Some(basket.tickets.len() as u32);
+        let named = queue::named_by(&cx, event_id, &hold.buyer).into_iter();
+        let named = named.map(|it| Holder {
+            name: it.name,
+            document: it.document,
+        });
+        basket.registered = room.high_demand.then(|| named.collect());
+    }
+    cx.redirect(format!("{}?returned=1", basket.path(&cx)))
+}
+
+pub async fn show(
+    cx: &Context,
+    basket: &Basket,
+    held: &Held,
+    payment: &api::Payment,
+    problems: &Problems,
+) -> Reply {
+    let event_id = basket.id.event_id;
+    let link = OrderLink::new(event_id, &payment.order_id, basket.browser);
+    orders::remember(cx, link);
+    let transfer = payment.transfer.as_deref();
+    let until = summary::deadline(cx, held, payment.pay_until_ms);
+    let is_overdue = payment.pay_until_ms < held.hold.now_ms;
+    let (title, lead) = match transfer {
+        None => (cx.t("pending.debit.title"), "pending.debit.lead"),
+        Some(_) if is_overdue => (cx.t("pending.transfer.title"), "pending.transfer.overdue"),
+        Some(_) => (cx.t("pending.transfer.title"), "pending.transfer.lead"),
+    };
+    let body = html! {
+        div class="stack tight" {
+            h1 { (title) }
+            p.lead id="pending" { (cx.tf(lead, &[("time", &until)])) }
+        }
+        (problems.notice())
+        @if let Some(transfer) = transfer { (instructions(cx, held, payment, transfer)) }
+        p.muted {
+            @if held.offered.offer.sends_email { (cx.t("pending.by_email")) } @else {
+                (cx.t("pending.on_screen")) " " a href=(cx.url(link.path(cx))) { (cx.t("checkout.summary")) }
+            }
+        }
+        section.card { h2 { (cx.t("checkout.summary")) } (summary::totals(cx, basket, held)) }
+        @if transfer.is_some() {
+            details.card.no-print {
+                summary { (cx.t("pending.transfer.other_way")) }
+                (cx.form(cx.url(basket.path(cx)), html! {
+                    p.muted { (cx.t("pending.transfer.cancel_hint")) }
+                    button id="release" class="button wide" name="do" value="withdraw" {
+                        (cx.t("pending.transfer.cancel"))
+                    }
+                }))
+            }
+        }
+    };
+    summary::page(cx, basket, title).narrow().show(body).await
+}
+
+fn instructions(
+    cx: &Context,
+    held: &Held,
+    payment: &api::Payment,
+    transfer: &api::BankTransfer,
+) -> Markup {
+    let due = payment.amount - transfer.received;
+    let plain = format::decimal(due, held.price.decimals);
+    let (account_kind, account) = if transfer.iban.starts_with(char::is_alphabetic) {
+        ("iban", in_fours(&transfer.iban))
+    } else {
+        ("number", transfer.iban.clone())
+    };
+    // Each row has its name, what it shows, and what its button copies.
+    let rows = [
+        ("amount", held.money(cx, due), plain.as_str()),
+        (
+            "reference",
+            in_fours(&transfer.reference),
+            &transfer.reference,
+        ),
+        (
+            "holder",
+            transfer.account_holder.clone(),
+            &transfer.account_holder,
+        ),
+        (account_kind, account, &transfer.iban),
+        ("bic", transfer.bic.clone(), &transfer.bic),
+        ("bank", transfer.bank_name.clone(), ""),
+    ];
+    let code = sepa_code(transfer, &payment.currency, &plain)
+        .filter(|_| account_kind == "iban")
+        .and_then(|text| orders::text_code(&text, cx.t("pending.transfer.scan")));
+    html! {
+        @if transfer.received > 0 {
+            (ui::notice(Tone::Warning,
+                cx.tf("pending.transfer.received", &[("amount", &held.money(cx, transfer.received))])))
+        }
+        section.card {
+            ul class="list bank-details" {
+                @for (name, shown, copied) in rows.iter().filter(|row| !row.1.is_empty()) {
+                    @let label = cx.t(&format!("pending.transfer.{name}"));
+                    li {
+                        div.grow { span class="small muted" { (label) } b id=(name) translate="no" { (shown) } }
+                        @if !copied.is_empty() {
+                            button class="button small js-only no-print" type="button" data-copy=(copied)
+                                data-done=(cx.t("pending.copied")) {
+                                (cx.t("pending.copy")) span.sr-only { " " (label) }
+                            }
+                        }
+                    }
+                }
+            }
+            (ui::notice(Tone::Info, cx.t("pending.transfer.reference_hint")))
+            @if let Some(code) = code { details { summary { (cx.t("pending.transfer.scan")) } div.qr { (code) } } }
+        }
+    }
+}
+
+fn in_fours(text: &str) -> String {
+    let characters = Vec::from_iter(text.chars());
+    Vec::from_iter(characters.chunks(4).map(String::from_iter)).join(" ")
+}
+
+/// Returns the text of an EPC QR code, from which banking apps fill in a transfer in euros.
+fn sepa_code(transfer: &api::BankTransfer, currency: &str, amount: &str) -> Option<String> {
+    let api::BankTransfer {
+        account_holder: holder,
+        iban,
+        bic,
+        reference,
+        ..
+    } = transfer;
+    let fits = holder.chars().count() <= 70 && !holder.contains(char::is_control);
+    // The reference is in the free-text field, because not every app or CSV statement has the structured one.
+    (currency == "EUR" && fits)
+        .then(|| format!("BCD\n002\n1\nSCT\n{bic}\n{holder}\n{iban}\nEUR{amount}\n\n\n{reference}"))
+}
