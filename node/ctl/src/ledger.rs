@@ -64,7 +64,7 @@ pub enum Money {
 pub struct Reconcile {
     /// Event IDs or unique names, separated by commas, or `all`. With --partner, `all` skips events in test mode.
     events: String,
-    /// Statements from Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank (camt.053) or the sandbox.
+    /// Statements from Stripe, PayPal, Alipay, WeChat Pay, UnionPay, a bank or the sandbox.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
@@ -77,6 +77,12 @@ pub struct Reconcile {
     /// Column of a Stripe report that contains the payment reference.
     #[arg(long)]
     reference_column: Option<String>,
+    /// Meaning of dates such as 01/09/2026: day-first or month-first.
+    #[arg(long)]
+    date_order: Option<statements::DateOrder>,
+    /// Currency of a bank's CSV statement that names none.
+    #[arg(long)]
+    currency: Option<String>,
 }
 
 pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Shown> {
@@ -141,7 +147,11 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Reads `1,Aida` or `all`. Unless `all` is to include events in test mode, it says how many it skips.
-fn numbers(client: &Client, events: &str, with_test_mode: bool) -> anyhow::Result<Vec<u64>> {
+pub(crate) fn numbers(
+    client: &Client,
+    events: &str,
+    with_test_mode: bool,
+) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         let all = client.get::<EventList>("/v1/events")?.events.into_iter();
         let (chosen, skipped): (Vec<_>, Vec<_>) = all
@@ -204,6 +214,8 @@ fn reconcile(client: &Client, ask: Reconcile, as_json: bool) -> anyhow::Result<S
             .collect(),
         time_zone: ask.time_zone,
         reference_column: ask.reference_column,
+        date_order: ask.date_order,
+        currency: ask.currency,
         ..statements::Options::default()
     };
     let query = format!("/movements?{}", serde_urlencoded::to_string(&ask.by)?);

@@ -22,6 +22,11 @@ pub(crate) fn is_format(format: &str) -> bool {
 
 /// Writes a number of days as `2027-02-01 19:30`, `2027-02-01` or `19:30`.
 pub fn from_serial(days: &str, counts_from_1904: bool) -> Option<String> {
+    rounded(days, counts_from_1904, 60)
+}
+
+/// Works like [`from_serial`], but rounds to a multiple of `step_s` seconds.
+pub fn rounded(days: &str, counts_from_1904: bool, step_s: i64) -> Option<String> {
     let days = days
         .parse::<f64>()
         .ok()
@@ -31,14 +36,15 @@ pub fn from_serial(days: &str, counts_from_1904: bool) -> Option<String> {
     } else {
         date(1899, 12, 30)
     };
-    let minutes = (days * 1_440.0).round() as i64;
+    let seconds = (days * (86_400 / step_s) as f64).round() as i64 * step_s;
     let at = epoch
         .at(0, 0, 0, 0)
-        .checked_add(SignedDuration::from_secs(minutes * 60))
+        .checked_add(SignedDuration::from_secs(seconds))
         .ok()?;
-    let format = match minutes {
-        ..1_440 => "%H:%M",
-        _ if minutes % 1_440 == 0 => "%Y-%m-%d",
+    let format = match seconds {
+        ..86_400 => "%H:%M",
+        _ if seconds % 86_400 == 0 => "%Y-%m-%d",
+        _ if seconds % 60 != 0 => "%Y-%m-%d %H:%M:%S",
         _ => "%Y-%m-%d %H:%M",
     };
     Some(at.strftime(format).to_string())

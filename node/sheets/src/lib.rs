@@ -10,8 +10,8 @@ use std::io;
 use std::sync::Arc;
 
 pub use self::csv::encoding;
-pub use self::dates::from_serial;
-pub use self::table::{Options, Row, Table};
+pub use self::dates::{from_serial, rounded as from_serial_rounded};
+pub use self::table::{Options, Row, TOTALS, Table};
 
 /// The size of the largest file that is read.
 pub const BYTES_MAX: usize = 16 << 20;
@@ -43,11 +43,16 @@ pub struct Cell {
 
 /// Returns the visible sheets that are not blank.
 pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
+    read_rounded(file, 60)
+}
+
+/// Works like [`read`], but rounds a workbook's times to `step_s` seconds instead of a minute.
+pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
     if file.len() > BYTES_MAX {
         return Err(too_large(&format!("{} MiB", BYTES_MAX >> 20)));
     }
     let mut sheets = match file {
-        [b'P', b'K', 3, 4, ..] => xlsx::read(file)?,
+        [b'P', b'K', 3, 4, ..] => xlsx::read(file, step_s)?,
         [0xd0, 0xcf, 0x11, 0xe0, ..] => return Err(unsupported("an XLS or encrypted workbook")),
         [0x1f, 0x8b, ..] => return Err(unsupported("compressed with gzip")),
         [b'%', b'P', b'D', b'F', ..] => return Err(unsupported("a PDF document")),

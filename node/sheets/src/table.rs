@@ -13,7 +13,8 @@ use crate::{Cell, Sheet};
 const HEADER_ROWS_MAX: usize = 30;
 const HEADING_BYTES_MAX: usize = 100;
 const COLUMNS_MAX: usize = 500;
-const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
+/// The folded words that mark a row of totals, separated by spaces.
+pub const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
 
 /// Choices that override the detection.
 #[derive(Clone, Debug, Default)]

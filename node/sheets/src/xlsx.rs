@@ -21,6 +21,7 @@ struct Workbook<'a> {
     bytes_left: u64,
     cells: usize,
     counts_from_1904: bool,
+    step_s: i64,
 }
 
 /// How a cell's style shows a number.
@@ -38,7 +39,7 @@ enum Tag<'a> {
     Close(&'a str),
 }
 
-pub(crate) fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
+pub(crate) fn read(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
     let archive = ZipArchive::new(Cursor::new(file)).map_err(damaged)?;
     if archive.index_for_name("xl/workbook.xml").is_none() {
         return Err(unsupported(
@@ -50,6 +51,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
         bytes_left: UNPACKED_BYTES_MAX,
         cells: 0,
         counts_from_1904: false,
+        step_s,
     };
     let (strings, styles) = (book.shared_strings()?, book.styles()?);
     let sheets = book.visible_sheets()?.into_iter().map(|(name, path)| {
@@ -155,7 +157,7 @@ impl Workbook<'_> {
         let (mut cells, before) = (Vec::new(), self.cells);
         let (mut row, mut column, mut style) = (0_u32, 0_u32, 0_usize);
         let (mut kind, mut value) = (String::new(), String::new());
-        let (mut formula, counts_from_1904) = (None, self.counts_from_1904);
+        let (mut formula, counts_from_1904, step_s) = (None, self.counts_from_1904, self.step_s);
         self.walk(path, |name, tag| {
             match (name, tag) {
                 ("row", Tag::Open(tag)) => {
@@ -187,7 +189,7 @@ impl Workbook<'_> {
                     let format = styles.get(style).copied().unwrap_or(Format::Digits(0));
                     let date = match (kind.as_str(), format) {
                         ("" | "n", Format::Date) => {
-                            dates::from_serial(&value, counts_from_1904).map(Arc::from)
+                            dates::rounded(&value, counts_from_1904, step_s).map(Arc::from)
                         }
                         ("d", _) => Some(Arc::clone(&value)),
                         _ => None,

@@ -45,9 +45,29 @@ pub fn compare<'a>(
         .filter(|movement| movement.kind != Kind::Refund || movement.amount != 0)
         .map(|movement| (movement, coverage.place(movement.at_ms)))
         .collect();
+    // A dispute that is settled in part takes the whole claim and gives some back. We record only the result.
+    let is_of_dispute =
+        |entry: &&Entry| entry.row.is(Kind::Dispute) || entry.row.is(Kind::DisputeWon);
+    let net: i128 = rows
+        .iter()
+        .copied()
+        .filter(is_of_dispute)
+        .map(|entry| i128::from(entry.row.amount))
+        .sum();
+    if rows.iter().any(|entry| entry.row.is(Kind::DisputeWon))
+        && let Some(at) = open
+            .iter()
+            .position(|(ours, _)| ours.kind == Kind::Dispute && i128::from(ours.amount) == net)
+    {
+        open.remove(at);
+        verdicts.extend(
+            rows.extract_if(.., |entry| is_of_dispute(entry))
+                .map(|_| Verdict::Matched),
+        );
+    }
     // Movements that must be in the statements choose first.
     open.sort_by_key(|(movement, place)| (*place != Place::Covered, !movement.is_done));
-    for by in [By::IdAndAmount, By::Id, By::Amount, By::Kind] {
+    for by in [By::IdAndAmount, By::Id, By::Amount, By::Outflow, By::Kind] {
         open.retain(|&(movement, place)| {
             let Some(entry) = take(&mut rows, |row| by.fits(movement, place, row)) else {
                 return true;
@@ -124,6 +144,8 @@ enum By {
     IdAndAmount,
     Id,
     Amount,
+    /// Providers list some reversals as disputes, and some settled disputes as refunds.
+    Outflow,
     Kind,
 }
 
@@ -132,7 +154,7 @@ impl By {
         let same_id = !movement.theirs.is_empty() && movement.theirs == row.theirs;
         let same_amount = movement.amount == row.amount;
         let is_near = place == Place::Covered || movement.at_ms.abs_diff(row.at_ms) <= DAY_MS;
-        row.is(movement.kind)
+        (row.is(movement.kind) || matches!(self, Self::Outflow))
             && match self {
                 Self::IdAndAmount => same_id && same_amount,
                 Self::Id => same_id,
@@ -141,6 +163,7 @@ impl By {
                     same_amount
                         && (is_near || movement.theirs.is_empty() || movement.kind != Kind::Charge)
                 }
+                Self::Outflow => same_amount && row.amount < 0 && is_near && movement.is_done,
                 Self::Kind => is_near && movement.is_done,
             }
     }
@@ -161,20 +184,20 @@ fn disagreement(ours: &Movement, row: &Row) -> Option<Fault> {
     if ours.amount != row.amount {
         return Some((DifferenceKind::Amount, both()));
     }
-    if ours.is_done == row.is_pending {
-        let states = if ours.is_done {
-            "in our records, but not at the provider"
-        } else {
-            "at the provider, but not in our records"
-        };
+    // A statement is never updated, so a pending row says nothing about the outcome.
+    if !ours.is_done && !row.is_pending {
         return Some((
             DifferenceKind::State,
-            format!("the {} is complete {states}", row.describe()),
+            format!(
+                "the {} is complete at the provider, but not in our records",
+                row.describe()
+            ),
         ));
     }
     // A fee with fractions of a minor unit may be rounded either way.
     let expected = ours
         .fee
+        .filter(|_| row.is(ours.kind))
         .filter(|fee| fee.saturating_mul(1000).abs_diff(row.fee_milli) >= 1000)?;
     let [taken, expected] =
         [money::round(row.fee_milli.into()), expected].map(|fee| money::show(fee, &row.currency));
@@ -215,6 +238,7 @@ fn tickets(order: &Order) -> Option<Fault> {
     let kept = order
         .movements
         .iter()
+        .filter(|movement| movement.is_done || movement.kind != Kind::Charge)
         .fold(0_i64, |sum, movement| sum.saturating_add(movement.amount));
     if order.tickets > 0 && order.is_paid && kept <= 0 {
         return Some((

@@ -1,6 +1,7 @@
 //! Recognises a table by its header and feeds its records to the provider's reader.
 
 mod alipay;
+mod bank;
 pub mod camt;
 mod paypal;
 mod sandbox;
@@ -14,7 +15,7 @@ use std::io::{self, BufRead};
 use jiff::tz::TimeZone;
 
 use crate::table::{Cells, Splitter, Table, column};
-use crate::{Item, Options, Row, money};
+use crate::{DateOrder, Item, Options, Row, money, time};
 
 /// The reader of one provider's table.
 trait Format {
@@ -27,6 +28,11 @@ trait Format {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String>;
+
+    /// Returns whether a column can show the order of day and month. Text that a payer has typed cannot.
+    fn may_hold_date(&self, _column: usize) -> bool {
+        true
+    }
 
     /// Checks whether the file may end here.
     fn is_complete(&self) -> bool {
@@ -41,6 +47,8 @@ pub struct Context<'a> {
     pub emit: &'a mut dyn FnMut(Item),
     pub line: u64,
     pub has_broken_rows: bool,
+    pub bytes_left: u64,
+    date_order: Option<DateOrder>,
 }
 
 /// Reads a table whose header is within `start`. Returns false if no header is known.
@@ -53,6 +61,15 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     else {
         return Ok(false);
     };
+    context.date_order = context.options.date_order.or_else(|| {
+        let mut splitter = Splitter::new(delimiter);
+        let rows = start
+            .split(['\r', '\n'])
+            .filter_map(|line| splitter.split(line));
+        let cells = rows.flat_map(|row| row.into_iter().enumerate());
+        let dates = cells.filter(|(index, _)| format.may_hold_date(*index));
+        DateOrder::of(&Vec::from_iter(dates.map(|(_, cell)| cell)))
+    });
     let mut table = Table::new(text, delimiter, header.len());
     let mut is_below_header = false;
     while let Some(record) = table.record()? {
@@ -74,8 +91,8 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
                     .and_then(|()| format.row(cells, context))
                 {
                     Ok(row) => context.row(row),
-                    Err(cause) if is_below_header => return Err(cause),
-                    // People write titles above the header.
+                    Err(cause) if is_below_header && !cells.is_remark() => return Err(cause),
+                    // People write titles above the header, and totals below the rows.
                     Err(_) => {}
                 }
             }
@@ -103,6 +120,7 @@ struct Layout {
 }
 
 fn detect(start: &str) -> io::Result<Option<Layout>> {
+    let mut nearly = None;
     for delimiter in *b",;\t|" {
         let mut splitter = Splitter::new(delimiter);
         for line in start.split(['\r', '\n']).take(200) {
@@ -121,7 +139,8 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                 Box::<wechat::Wechat>::default(),
                 Box::<paypal::Paypal>::default(),
             ];
-            for format in formats {
+            let bank = bank::Bank::new(&header).map(|bank| Box::new(bank) as Box<dyn Format>);
+            for format in formats.into_iter().chain(bank) {
                 let columns = format.columns();
                 let missing: Vec<_> = columns
                     .iter()
@@ -136,18 +155,44 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                     }));
                 }
                 if missing.len() * 3 <= columns.len() {
-                    return Err(io::Error::other(format!(
-                        "the header must have each of these columns once: {}",
-                        missing.join(", ")
-                    )));
+                    nearly.get_or_insert(missing.join(", "));
                 }
             }
         }
     }
-    Ok(None)
+    nearly.map_or(Ok(None), |missing| {
+        Err(io::Error::other(format!(
+            "the header must have each of these columns once: {missing}"
+        )))
+    })
 }
 
-impl Context<'_> {
+impl<'a> Context<'a> {
+    pub fn new(
+        zone: TimeZone,
+        options: &'a Options,
+        bytes_left: u64,
+        emit: &'a mut dyn FnMut(Item),
+    ) -> Self {
+        Self {
+            zone,
+            options,
+            emit,
+            line: 0,
+            has_broken_rows: false,
+            bytes_left,
+            date_order: options.date_order,
+        }
+    }
+
+    fn time(&self, text: &str) -> Result<(u64, i32), String> {
+        self.time_in(text, &self.zone)
+    }
+
+    fn time_in(&self, text: &str, zone: &TimeZone) -> Result<(u64, i32), String> {
+        time::parse(text, zone, self.date_order)
+    }
+
     fn row(&mut self, row: Row) {
         (self.emit)(Item::Row(Row {
             line: self.line,

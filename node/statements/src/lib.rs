@@ -6,7 +6,8 @@
 //! orders ──────────────────────────────────┘ (spill) (coverage)
 //! ```
 //!
-//! [`reconcile()`] does all of it, and [`read`] only reads one file. The crate changes no order and calls no provider.
+//! [`reconcile()`] does all of it, and [`read`] only reads one file. [`transfers`] finds the bank transfers that
+//! pay for orders. The crate changes no order and calls no provider.
 
 #![forbid(unsafe_code)]
 
@@ -25,6 +26,8 @@ mod spill;
 mod summary;
 mod table;
 mod time;
+pub mod transfers;
+mod workbook;
 
 pub use difference::{Difference, DifferenceKind};
 pub use order::{Kind, Movement, Order};
@@ -32,3 +35,4 @@ pub use reconcile::{Error, Options, reconcile};
 pub use row::{Item, Row, RowKind};
 pub use source::read;
 pub use summary::Summary;
+pub use time::DateOrder;

@@ -24,7 +24,10 @@ pub(crate) enum Unit<'a> {
 impl Unit<'_> {
     pub(crate) fn parse(self, text: &str) -> Result<i64, String> {
         let Unit::Major(currency, decimals) = self else {
-            if text.contains(['.', ',']) {
+            if text
+                .rsplit_once(['.', ','])
+                .is_some_and(|(_, group)| group.len() != 3)
+            {
                 return Err(format!(
                     "{text:?} must be a whole number of minor units, such as 5000 for 50.00"
                 ));
@@ -32,12 +35,14 @@ impl Unit<'_> {
             return parse(text, 0);
         };
         parse(text, decimals).or_else(|cause| {
-            let is_number = |letter: char| letter.is_ascii_digit() || "+-−".contains(letter);
+            let is_number = |letter: char| letter.is_ascii_digit() || "+-−()".contains(letter);
             let mut parts = text.split(is_number);
             let sign = parts.find(|part| units::currency::signs::is_of(currency, part.trim()));
             let (before, after) = sign
                 .and_then(|sign| text.split_once(sign))
-                .filter(|(before, after)| after.is_empty() || !before.contains(char::is_numeric))
+                .filter(|(before, after)| {
+                    matches!(*after, "" | ")") || !before.contains(char::is_numeric)
+                })
                 .ok_or(cause)?;
             parse(&format!("{before}{after}"), decimals)
         })
@@ -47,11 +52,21 @@ impl Unit<'_> {
 /// Returns a number times ten to the power of `decimals`. The result can be multiplied by 1,000 without overflow.
 pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     let wrong = || format!("{text:?} is not a number with at most {decimals} decimals");
-    let (sign, digits) = match text.strip_prefix(['-', '−']) {
+    let negative = text
+        .strip_prefix(['-', '−'])
+        .or_else(|| text.strip_suffix(['-', '−']))
+        .or_else(|| text.strip_prefix('(')?.strip_suffix(')'));
+    let (sign, digits) = match negative {
         Some(digits) => (-1, digits),
         None => (1, text.strip_prefix('+').unwrap_or(text)),
     };
-    let (whole, mut part) = digits.rsplit_once(['.', ',']).unwrap_or((digits, ""));
+    // In a currency without decimals, 8,000 has only one meaning.
+    let (whole, mut part) = digits
+        .rsplit_once(['.', ','])
+        .filter(|(whole, part)| {
+            decimals > 0 || part.len() != 3 || whole.starts_with('0') || is_long(whole)
+        })
+        .unwrap_or((digits, ""));
     let mark = digits[whole.len()..].chars().next();
     if part.len() == 3 && decimals < 3 && part.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(format!(
@@ -77,6 +92,11 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
         }
     }
     Ok(sign * value)
+}
+
+/// Returns whether a number starts with more digits than stand before a thousands separator.
+fn is_long(number: &str) -> bool {
+    number.bytes().take_while(u8::is_ascii_digit).count() > 3
 }
 
 /// Rounds thousandths to minor units, halves away from zero.

@@ -27,7 +27,7 @@ pub struct Movement {
     pub currency: String,
     /// Unix time. A refund has the time at which it was promised or confirmed.
     pub at_ms: u64,
-    /// False for a refund that we still owe or await.
+    /// False for a refund that we still owe or await, and for a pending debit.
     pub is_done: bool,
     /// The expected fee in minor units, positive when the provider takes it.
     pub fee: Option<i64>,

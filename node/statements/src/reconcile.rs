@@ -1,5 +1,6 @@
 //! Runs a reconciliation: reads both sides, joins them and tallies the verdicts.
 
+mod debits;
 mod tally;
 
 use std::io;
@@ -7,6 +8,7 @@ use std::path::PathBuf;
 
 use crate::coverage::{Coverage, Days};
 use crate::join::{Entry, Join};
+use crate::transfers::references::Text;
 use crate::{Difference, DifferenceKind, Item, Order, Row, Summary};
 use tally::Tally;
 
@@ -25,6 +27,10 @@ pub struct Options {
     pub time_zone: Option<String>,
     /// The column of a Stripe report that holds our reference.
     pub reference_column: Option<String>,
+    /// The order of dates such as 01/09/2026. The default is the only order that fits the start of the file.
+    pub date_order: Option<crate::DateOrder>,
+    /// The currency of a bank's table that names none.
+    pub currency: Option<String>,
     /// The folder for temporary files. The default is the system's.
     pub temp_dir: Option<PathBuf>,
 }
@@ -38,6 +44,8 @@ impl Default for Options {
             prefixes: Vec::new(),
             time_zone: None,
             reference_column: None,
+            date_order: None,
+            currency: None,
             temp_dir: None,
         }
     }
@@ -111,8 +119,15 @@ fn read_all(
             }
         };
         crate::read(path, options, |item| match item {
-            Item::Row(row) => {
+            Item::Row(mut row) => {
+                if row.is_bank()
+                    && let Some(reference) = Text::of(&row).references().next()
+                {
+                    row.hints = format!("{} {}", row.reference, row.hints);
+                    row.reference = reference.into();
+                }
                 tally.summary.rows += 1;
+                tally.debits.note(&row);
                 let days = if row.is_bank() {
                     &mut bank_days
                 } else {

@@ -27,7 +27,7 @@ pub enum Item {
 }
 
 /// One movement of money in a statement.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Row {
     /// The line in the file, counted from 1.
     pub line: u64,
@@ -48,7 +48,7 @@ pub struct Row {
     /// The fee in thousandths of a minor unit, positive when taken.
     pub fee_milli: i64,
     pub currency: String,
-    /// True for a refund that the provider is still processing.
+    /// True for a refund or a debit that was still being processed when the statement was made.
     pub is_pending: bool,
     /// True if the row is part of a payout that has no row of its own.
     pub is_paid_out: bool,
@@ -58,6 +58,7 @@ pub struct Row {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RowKind {
+    /// A negative amount reverses a debit that failed.
     Charge,
     Refund,
     /// The money of a refund came back.
@@ -78,11 +79,10 @@ impl Row {
     /// Checks whether this row can stand for a movement of that kind.
     pub(crate) fn is(&self, kind: Kind) -> bool {
         match (self.kind, kind) {
-            (RowKind::Charge, Kind::Charge)
-            | (RowKind::Refund, Kind::Refund)
+            (RowKind::Refund, Kind::Refund)
             | (RowKind::Dispute, Kind::Dispute)
             | (RowKind::DisputeWon, Kind::DisputeWon) => true,
-            (RowKind::Bank, Kind::Charge) => self.amount >= 0,
+            (RowKind::Charge | RowKind::Bank, Kind::Charge) => self.amount >= 0,
             (RowKind::Bank, Kind::Refund) | (RowKind::Returned, Kind::Dispute) => self.amount < 0,
             _ => false,
         }
@@ -90,6 +90,10 @@ impl Row {
 
     pub(crate) fn is_bank(&self) -> bool {
         matches!(self.kind, RowKind::Bank | RowKind::Returned)
+    }
+
+    pub(crate) fn is_failed_charge(&self) -> bool {
+        self.kind == RowKind::Charge && self.amount < 0
     }
 
     pub(crate) fn is_failed_refund(&self) -> bool {
@@ -114,6 +118,7 @@ impl Row {
 
     pub(crate) fn describe(&self) -> String {
         let kind = match self.kind {
+            RowKind::Charge if self.is_failed_charge() => "failed debit",
             RowKind::Charge => "charge",
             RowKind::Refund => "refund",
             RowKind::RefundFailed => "failed refund",

@@ -1,7 +1,8 @@
 //! Unpacks and decodes a file, and passes the text to the reader of its format. File names decide nothing.
 
+use std::collections::HashSet;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read, Seek};
 use std::path::Path;
 
 use encoding_rs_io::DecodeReaderBytesBuilder;
@@ -9,10 +10,11 @@ use jiff::tz::TimeZone;
 use sheets::encoding;
 
 use crate::formats::{self, Context, camt, unionpay};
-use crate::{Error, Item, Options};
+use crate::{Error, Item, Options, Row, workbook};
 
 const UNKNOWN: &str = "unknown format: expected a Stripe, Alipay, WeChat Pay, PayPal or sandbox statement with \
-     its header line, a UnionPay ZM file, or camt.053";
+     its header line, a UnionPay ZM file, camt.053, or a bank's table with the columns Date, Amount and Reference";
+const UPLOAD_UNPACKED_BYTES_MAX: u64 = 64 << 20;
 
 /// Reads one statement as a stream and passes each finding to `emit`.
 ///
@@ -24,38 +26,43 @@ pub fn read(path: &Path, options: &Options, mut emit: impl FnMut(Item)) -> Resul
         })?,
         None => TimeZone::UTC,
     };
-    let mut context = Context {
-        zone,
-        options,
-        emit: &mut emit,
-        line: 0,
-        has_broken_rows: false,
-    };
-    unpack(path, &mut context).map_err(|cause| Error::Statement {
-        file: path.into(),
-        cause,
-    })
+    let mut context = Context::new(zone, options, u64::MAX, &mut emit);
+    File::open(path)
+        .and_then(|file| unpack(BufReader::new(file), &mut context))
+        .map_err(|cause| Error::Statement {
+            file: path.into(),
+            cause,
+        })
 }
 
-fn unpack(path: &Path, context: &mut Context<'_>) -> io::Result<()> {
-    let mut file = BufReader::new(File::open(path)?);
+/// Works like [`read`] for an uploaded file, whose unpacked size is limited.
+pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -> io::Result<()> {
+    let mut context = Context::new(TimeZone::UTC, options, UPLOAD_UNPACKED_BYTES_MAX, &mut emit);
+    unpack(Cursor::new(file), &mut context)
+}
+
+fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<()> {
     match file.fill_buf()? {
         [] => Err(io::Error::other("the file is empty")),
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
         [b'P', b'K', 3, 4, ..] => unzip(file, context),
+        [0xd0, 0xcf, 0x11, 0xe0, ..] | [b'%', b'P', b'D', b'F', ..] => Err(io::Error::other(
+            "XLS and PDF files are not supported. Export the statement as CSV, XLSX or camt.053",
+        )),
         _ => decode(&mut file, context),
     }
 }
 
-fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
+fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
     let mut archive = zip::ZipArchive::new(file)?;
     if archive.index_for_name("xl/workbook.xml").is_some() {
-        return Err(io::Error::other(
-            "this is an Excel workbook: use the provider's file, or save it as CSV",
-        ));
+        let mut file = archive.into_inner();
+        file.rewind()?;
+        return read_workbook(&units::file::read_from(file, sheets::BYTES_MAX)?, context);
     }
     let mut statements = Vec::new();
     let mut of_unionpay = Vec::new();
+    let mut are_xml = true;
     for index in 0..archive.len() {
         let member = archive.by_index(index)?;
         let (name, ..) = encoding(member.name_raw()).decode(member.name_raw());
@@ -69,6 +76,7 @@ fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
                 .any(|word| name.contains(word))
         {
             statements.push(index);
+            are_xml &= name.to_lowercase().ends_with(".xml");
         }
     }
     // UnionPay packs summaries and lists of corrections beside its transactions.
@@ -77,6 +85,13 @@ fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
     }
     match statements[..] {
         [index] => decode(&mut archive.by_index(index)?, context),
+        // Banks pack one camt file for each day.
+        [_, ..] if are_xml => {
+            let mut earlier = HashSet::new();
+            statements.iter().try_for_each(|index| {
+                decode_new_rows(&mut archive.by_index(*index)?, &mut earlier, context)
+            })
+        }
         _ => Err(io::Error::other(format!(
             "the archive holds {} files besides summaries. Unpack it and pass each \
              statement separately",
@@ -85,7 +100,78 @@ fn unzip(file: BufReader<File>, context: &mut Context<'_>) -> io::Result<()> {
     }
 }
 
+/// Reads the one sheet that holds a statement.
+fn read_workbook(file: &[u8], context: &mut Context<'_>) -> io::Result<()> {
+    let mut is_known = false;
+    for sheet in sheets::read_rounded(file, 1)? {
+        let text = workbook::to_csv(&sheet)?;
+        let is_statement = try_decode(&mut text.as_bytes(), context)?;
+        if is_statement && is_known {
+            return Err(io::Error::other(
+                "the workbook has several statements. Save each sheet as a separate file",
+            ));
+        }
+        is_known |= is_statement;
+    }
+    is_known
+        .then_some(())
+        .ok_or_else(|| io::Error::other(UNKNOWN))
+}
+
+/// Reads a member of an archive, without the rows that earlier members had.
+fn decode_new_rows(
+    bytes: &mut dyn Read,
+    earlier: &mut HashSet<Row>,
+    context: &mut Context<'_>,
+) -> io::Result<()> {
+    let mut rows = Vec::new();
+    let mut emit = |item: Item| {
+        if let Item::Row(row) = &item {
+            let row = Row {
+                line: 0,
+                ..row.clone()
+            };
+            if earlier.contains(&row) {
+                return;
+            }
+            rows.push(row);
+        }
+        (context.emit)(item);
+    };
+    let mut member = Context::new(
+        context.zone.clone(),
+        context.options,
+        context.bytes_left,
+        &mut emit,
+    );
+    decode(bytes, &mut member)?;
+    context.bytes_left = member.bytes_left;
+    drop(member);
+    earlier.extend(rows);
+    Ok(())
+}
+
 fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<()> {
+    let is_known = try_decode(bytes, context)?;
+    is_known
+        .then_some(())
+        .ok_or_else(|| io::Error::other(UNKNOWN))
+}
+
+/// Returns false if the format is unknown.
+fn try_decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
+    let mut bytes = bytes.take(context.bytes_left);
+    let is_known = read_text(&mut bytes, context);
+    context.bytes_left = bytes.limit();
+    if context.bytes_left == 0 {
+        return Err(io::Error::other(
+            "the unpacked file is too large. Export a shorter period",
+        ));
+    }
+    is_known
+}
+
+fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut head = Vec::new();
     bytes.take(1 << 16).read_to_end(&mut head)?;
     let encoding = encoding(&head);
@@ -95,14 +181,8 @@ fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<()> {
         .bom_override(true)
         .build(head.as_slice().chain(bytes));
     let mut text = BufReader::new(text);
-    let is_known = if start.trim_start().starts_with('<') {
-        camt::read(&mut text, context)?
-    } else {
-        unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?
-    };
-    if is_known {
-        Ok(())
-    } else {
-        Err(io::Error::other(UNKNOWN))
+    if start.trim_start().starts_with('<') {
+        return camt::read(&mut text, context);
     }
+    Ok(unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?)
 }

@@ -166,10 +166,16 @@ fn at_backticks<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
 
 /// Returns the name of a column in the form in which names are compared.
 pub fn column(name: &str) -> String {
-    name.to_lowercase()
-        .replace(' ', "_")
+    Vec::from_iter(name.trim_start_matches('`').split_whitespace())
+        .join("_")
+        .to_lowercase()
         .replace('（', "(")
         .replace('）', ")")
+        .replace("_(", "(")
+}
+
+pub fn is_rounded(number: &str) -> bool {
+    number.contains("E+") && number.replace(',', ".").parse::<f64>().is_ok()
 }
 
 /// The cells of a record under their header.
@@ -213,13 +219,31 @@ impl<'a> Cells<'a> {
                 "column {names}: {id:?} uses a different encoding from the start of the \
                  file"
             ))
-        } else if id.contains("E+") && id.replace(',', ".").parse::<f64>().is_ok() {
+        } else if is_rounded(id) {
             Err(format!(
                 "column {names}: a spreadsheet has rounded the id to {id}"
             ))
         } else {
             Ok(id.into())
         }
+    }
+
+    /// Returns an identifier that the row can do without, or an empty text if a spreadsheet has rounded it.
+    pub fn spare_id(self, names: &str) -> Result<String, String> {
+        if is_rounded(self.get(names)) {
+            Ok(String::new())
+        } else {
+            self.id(names)
+        }
+    }
+
+    /// Returns whether a person has added the row as a total, a comment or a rule.
+    pub fn is_remark(self) -> bool {
+        let mut cells = self.values.iter().map(|cell| units::text::fold(cell));
+        self.at(0).starts_with("# ")
+            || cells
+                .find(|cell| !cell.is_empty())
+                .is_none_or(|first| sheets::TOTALS.split(' ').any(|word| word == first))
     }
 
     /// Checks that no cell has slipped into another column.

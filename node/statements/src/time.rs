@@ -1,4 +1,4 @@
-//! Reads the times of statements. Dates must begin with the year, because other orders are ambiguous.
+//! Reads the times of statements. The order of day and month is never guessed.
 
 use jiff::Timestamp;
 use jiff::fmt::temporal::Pieces;
@@ -7,13 +7,87 @@ use jiff::tz::{Offset, TimeZone};
 pub const DAY_MS: u64 = 86_400_000;
 pub static BEIJING: TimeZone = TimeZone::fixed(Offset::constant(8));
 
+const MONTHS: [&str; 12] = [
+    "january",
+    "february",
+    "march",
+    "april",
+    "may",
+    "june",
+    "july",
+    "august",
+    "september",
+    "october",
+    "november",
+    "december",
+];
+
+/// The meaning of a date such as 01/09/2026.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DateOrder {
+    DayFirst,
+    MonthFirst,
+}
+
+impl std::str::FromStr for DateOrder {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match units::text::fold(text).as_str() {
+            "dayfirst" | "dmy" => Ok(Self::DayFirst),
+            "monthfirst" | "mdy" => Ok(Self::MonthFirst),
+            _ => Err(format!(
+                "{text:?} is not a valid date order. Use day-first or month-first"
+            )),
+        }
+    }
+}
+
+impl DateOrder {
+    /// Returns the order that some of the cells need, unless others need the opposite.
+    pub(crate) fn of(cells: &[String]) -> Option<Self> {
+        let fits = |cell: &str, order| parse(cell, &TimeZone::UTC, Some(order)).is_ok();
+        let needs = |one, other| {
+            cells
+                .iter()
+                .any(|cell| fits(cell, one) && !fits(cell, other))
+        };
+        match (
+            needs(Self::DayFirst, Self::MonthFirst),
+            needs(Self::MonthFirst, Self::DayFirst),
+        ) {
+            (true, false) => Some(Self::DayFirst),
+            (false, true) => Some(Self::MonthFirst),
+            _ => None,
+        }
+    }
+}
+
 /// Returns Unix milliseconds and the offset in seconds. `zone` applies if the text has no offset.
-pub fn parse(text: &str, zone: &TimeZone) -> Result<(u64, i32), String> {
-    moment(text, zone)
-        .or_else(|| moment(&standard(text)?, zone))
-        .ok_or_else(|| {
-            format!("{text:?} is not a time like 2026-09-01 18:00:05, with the year first")
-        })
+pub fn parse(text: &str, zone: &TimeZone, order: Option<DateOrder>) -> Result<(u64, i32), String> {
+    if let Some(time) = moment(text, zone).or_else(|| counted(text, zone)) {
+        return Ok(time);
+    }
+    let [one, other] = [DateOrder::DayFirst, DateOrder::MonthFirst]
+        .map(|tried| moment(&standard(text, order.unwrap_or(tried))?, zone));
+    if one.zip(other).is_some_and(|(one, other)| one != other) {
+        return Err(format!(
+            "{text:?} is ambiguous: set the date order to day-first or month-first, or write the year first"
+        ));
+    }
+    one.or(other)
+        .ok_or_else(|| format!("{text:?} is not a time like 2026-09-01 18:00:05"))
+}
+
+/// Reads a spreadsheet's number of days, Unix seconds or Unix milliseconds.
+fn counted(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
+    let text = text.replace(',', ".");
+    match text.parse::<f64>().ok()? as u64 {
+        36_526..73_051 => moment(&sheets::from_serial_rounded(&text, false, 1)?, zone),
+        at_s @ 1_000_000_000..4_000_000_000 => Some((at_s * 1000, 0)),
+        at_ms @ 1_000_000_000_000..4_000_000_000_000 => Some((at_ms, 0)),
+        _ => None,
+    }
 }
 
 fn moment(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
@@ -29,17 +103,48 @@ fn moment(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     ))
 }
 
-/// Rewrites `2026/9/1 8:00 +0200` and `2026年09月01日 08:00:00` in the form of ISO 8601.
-fn standard(text: &str) -> Option<String> {
-    let (date, clock) = text.split_once(' ').unwrap_or((text, "00:00"));
-    let mut date = date
-        .trim_end_matches('日')
-        .splitn(3, ['/', '-', '年', '月']);
-    let (year, month, day) = (date.next()?, date.next()?, date.next()?);
-    let (hour, rest) = clock.trim().split_once(':')?;
+/// Rewrites `2026/9/1 8:00 +0200`, `2026年09月01日`, `1.9.26` and `Sep 1, 2026 8:00 PM` in the form of ISO 8601.
+fn standard(text: &str, order: DateOrder) -> Option<String> {
+    let text = units::text::simplify(text);
+    let (date, hour, rest) = match text.split_once(':') {
+        Some((before, rest)) => {
+            let (date, hour) = before.rsplit_once([' ', 't', '日'])?;
+            (date, hour.parse::<u8>().ok()?, rest)
+        }
+        None => (text.as_str(), 0, "00"),
+    };
+    let parts = date.split(['/', '-', '.', ',', ' ', '年', '月', '日']);
+    let [first, second, third] = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>()[..]
+    else {
+        return None;
+    };
+    let named = |part: &str| {
+        MONTHS
+            .iter()
+            .position(|name| part.len() >= 3 && name.starts_with(part))
+    };
+    let (year, month, day) = if named(first).is_some() {
+        (third, first, second)
+    } else if first.len() == 4 {
+        (first, second, third)
+    } else if named(second).is_some() || date.contains('.') || order == DateOrder::DayFirst {
+        (third, second, first)
+    } else {
+        (third, first, second)
+    };
+    let month = named(month).map(|index| index + 1).or(month.parse().ok())?;
+    let century = if year.len() == 2 { "20" } else { "" };
+    let hour = match (rest.contains("am"), rest.contains("pm")) {
+        (false, false) => hour,
+        (_, is_afternoon) => hour % 12 + 12 * u8::from(is_afternoon),
+    };
+    let rest = rest
+        .replace("am", "")
+        .replace("pm", "")
+        .replace(' ', "")
+        .replace("utc", "Z");
     Some(format!(
-        "{year}-{month:0>2}-{day:0>2}T{hour:0>2}:{}",
-        rest.replace(' ', "").replace("UTC", "Z")
+        "{century}{year}-{month:02}-{day:0>2}T{hour:02}:{rest}"
     ))
 }
 

@@ -264,3 +264,61 @@ fn a_broken_row_costs_only_itself() {
         assert!(found[0].detail.contains(cause), "{}", found[0]);
     }
 }
+
+#[test]
+fn debit_without_money_is_no_difference_unless_we_counted_it() {
+    let failed = |name| {
+        charge(name, NOON + DAY)
+            .replace("charge", "charge_failed")
+            .replace("5000", "-5000")
+    };
+    let mut awaited = Order {
+        tickets: 0,
+        is_paid: false,
+        ..order("awaited", NOON)
+    };
+    awaited.movements[0].is_done = false;
+    let rows = [
+        charge("bounced", NOON) + &charge("counted", NOON) + &charge("awaited", NOON),
+        charge("pending", NOON).replace("charge", "charge_pending"),
+        failed("bounced") + &failed("counted") + &failed("earlier"),
+    ];
+    let (found, _) = run(
+        &rows,
+        &[awaited, order("counted", NOON)],
+        &Options::default(),
+    );
+    assert_eq!(named(&found), [("counted", AtProviderOnly)]);
+    assert!(found[0].detail.contains("failed debit"));
+}
+
+#[test]
+fn pending_row_agrees_with_a_movement_that_finished_later() {
+    let rows = [charge("a", NOON).replace("charge", "charge_pending")];
+    let (found, summary) = run(&rows, &[order("a", NOON)], &Options::default());
+    assert_eq!((found, summary.matched), (vec![], 1));
+}
+
+#[test]
+fn reversal_may_be_listed_as_a_dispute() {
+    let rows = [charge("a", NOON) + &refund("a", -100).replace("refund", "dispute")];
+    let (found, summary) = run(&rows, &[refunded("a", -100, true)], &Options::default());
+    assert_eq!((found, summary.matched), (vec![], 2));
+}
+
+#[test]
+fn dispute_that_is_settled_in_part_agrees_by_its_result() {
+    let mut ours = refunded("a", -1000, true);
+    ours.movements[1].kind = Kind::Dispute;
+    for (back, is_right) in [(4000, true), (3000, false)] {
+        let rows = charge("a", NOON)
+            + &refund("a", -5000).replace("refund", "dispute")
+            + &refund("a", back).replace("refund_failed", "dispute_won");
+        assert_eq!(
+            run(&[rows], std::slice::from_ref(&ours), &Options::default())
+                .0
+                .is_empty(),
+            is_right
+        );
+    }
+}

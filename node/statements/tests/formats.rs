@@ -282,3 +282,136 @@ fn an_unreadable_file_is_refused_with_its_cause() {
         assert!(message.contains(cause), "{message}");
     }
 }
+
+#[test]
+fn paypal_report_has_hundredths_of_yen_and_older_headers() {
+    let text = text(&samples().join("paypal_settlement.csv"));
+    assert_eq!(
+        read(text.replace("Transaction Debit", "Transaction  Debit")).unwrap(),
+        read(&text).unwrap()
+    );
+    let yen = ["284", "133", "9583", "9716"]
+        .iter()
+        .fold(text.replace("EUR", "JPY"), |text, it| {
+            text.replace(it, &format!("{it}00"))
+        });
+    let (rows, faults) = read(yen).unwrap();
+    assert_eq!(
+        (rows[0].amount, rows[0].fee_milli, rows[1].amount, faults),
+        (100, 284_000, -133, vec![])
+    );
+}
+
+#[test]
+fn wechat_refund_that_failed_is_not_pending() {
+    let text = text(&samples().join("wechatpay_trade.csv"));
+    assert!(read(&text).unwrap().0[2].is_pending);
+    assert_eq!(
+        read(text.replace("PROCESSING", "FAIL")).unwrap().0[2].kind,
+        statements::RowKind::RefundFailed
+    );
+}
+
+#[test]
+fn spreadsheet_spellings_give_the_same_row() {
+    let row = |time: &str, amount: &str| {
+        read(format!("Type;Source;Amount;Fee;Currency;Created (UTC);order (metadata)\nrefund;re_1;{amount};0;jpy;{time};A\nTotal;;{amount};;;;")).unwrap()
+    };
+    let plain = row("2026-09-13 18:00:00", "-8000");
+    assert_eq!(
+        (plain.0[0].amount, &*plain.0[0].reference, plain.1.len()),
+        (-8000, "A", 0)
+    );
+    for time in [
+        "13.09.26 18:00",
+        "9/13/2026 6:00 PM",
+        "13/09/2026 18:00",
+        "Sep 13, 2026 18:00",
+        "13-Sep-26 18:00",
+        "46278,75",
+    ] {
+        for amount in ["-8,000", "(¥8,000)", "8.000-", "-8000.00"] {
+            assert_eq!(row(time, amount), plain, "{time} {amount}");
+        }
+    }
+}
+
+#[test]
+fn one_clear_date_decides_the_order_of_the_others() {
+    let first = |other: &str| {
+        let (rows, _) = read(format!(
+            "Date,Amount (EUR),Memo\n01/09/2026,5,25/12/2026\n{other},5,x"
+        ))
+        .unwrap();
+        rows.first()
+            .map(|row| statements::transfers::day_of(row).to_string())
+    };
+    assert_eq!(first("13/09/2026").unwrap(), "2026-09-01");
+    assert_eq!(first("01/13/2026").unwrap(), "2026-01-09");
+    assert_eq!(first("02/09/2026"), None);
+}
+
+#[test]
+fn fetched_statement_survives_rounded_milliseconds() {
+    let (rows, _) = read("time,kind,payment,id,amount,currency,fee,time_utc\n1.78826E+12,charge,a,b,5,EUR,0,2026-09-01T12:00:00Z").unwrap();
+    assert_eq!(rows[0].at_ms, 1_788_264_000_000);
+}
+
+fn zipped(members: &[(&str, &str)]) -> Vec<u8> {
+    let mut archive = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
+    for (name, text) in members {
+        archive
+            .start_file(*name, zip::write::SimpleFileOptions::default())
+            .unwrap();
+        archive.write_all(text.as_bytes()).unwrap();
+    }
+    archive.finish().unwrap().into_inner()
+}
+
+#[test]
+fn workbook_keeps_seconds_and_cents_and_drops_rounded_ids() {
+    let texts = |all: &str| {
+        all.split(' ').fold(String::new(), |row, it| {
+            row + "<c t='str'><v>" + it + "</v></c>"
+        })
+    };
+    let sheet = format!(
+        "<s><row>{}</row><row>{}<c><v>2.0260901E+27</v></c><c s='1'><v>46266.999884259259</v></c>\
+         <c><v>44.070000000000007</v></c><c><v>44.07</v></c></row></s>",
+        texts(
+            "商户订单号 业务类型 支付宝交易号 完成时间 订单金额（元） 商家实收（元） 服务费（元）"
+        ),
+        texts("A 交易"),
+    );
+    let book = zipped(&[
+        ("xl/workbook.xml", "<sheet name='a' id='r'/>"),
+        (
+            "xl/_rels/workbook.xml.rels",
+            "<Relationship Id='r' Target='s.xml'/>",
+        ),
+        (
+            "xl/styles.xml",
+            "<cellXfs><xf/><xf numFmtId='22'/></cellXfs>",
+        ),
+        ("xl/s.xml", &sheet),
+    ]);
+    let row = &read(book).unwrap().0[0];
+    assert_eq!(
+        (&*row.reference, &*row.theirs, row.amount, row.at_ms),
+        ("A", "", 4407, 1_788_278_390_000)
+    );
+}
+
+#[test]
+fn archive_of_camt_files_counts_each_booking_once() {
+    let day = text(&samples().join("bank_camt053.xml"));
+    let archive = zipped(&[
+        ("1.xml", &day),
+        ("copy.xml", &day),
+        ("2.XML", &day.replace("09-04", "09-05")),
+    ]);
+    assert_eq!(
+        read(archive).unwrap().0.len(),
+        2 * read(day).unwrap().0.len()
+    );
+}

@@ -20,7 +20,7 @@ pub struct Row<'a> {
 
 impl Rows {
     pub fn new() -> Rows {
-        Rows("time,kind,payment,id,amount,currency,fee\n".into())
+        Rows("time,kind,payment,id,amount,currency,fee,time_utc\n".into())
     }
 
     pub fn add(&mut self, row: Row<'_>) {
@@ -36,10 +36,12 @@ impl Rows {
         // Other shops on the account write what they like into their references.
         let cell = |text: &str| text.replace([',', '"', '\r', '\n'], " ");
         let (payment, id, currency) = (cell(payment), cell(id), cell(currency));
+        // Spreadsheets round the milliseconds to six digits, but leave this text alone.
+        let utc = jiff::Timestamp::from_millisecond(at_ms).unwrap_or_default();
         // Writing to a string does not fail.
         let _ = writeln!(
             self.0,
-            "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}"
+            "{at_ms},{kind},{payment},{id},{amount},{currency},{fee},{utc}"
         );
     }
 

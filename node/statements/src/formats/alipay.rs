@@ -42,8 +42,8 @@ impl Format for Alipay {
             found.map_or("", |(value, _)| value.trim())
         };
         if text.starts_with("起始日期") {
-            let (from_ms, _) = time::parse(between("起始日期：[", ']'), &time::BEIJING)?;
-            let (until_ms, _) = time::parse(between("终止日期：[", ']'), &time::BEIJING)?;
+            let (from_ms, _) = context.time_in(between("起始日期：[", ']'), &time::BEIJING)?;
+            let (until_ms, _) = context.time_in(between("终止日期：[", ']'), &time::BEIJING)?;
             (context.emit)(Item::Period { from_ms, until_ms });
         }
         for (title, sum) in [
@@ -62,7 +62,7 @@ impl Format for Alipay {
         Ok(true)
     }
 
-    fn row(&mut self, cells: Cells<'_>, _: &Context<'_>) -> Result<Row, String> {
+    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
         let (kind, sum) = match cells.get("业务类型") {
             "交易" => (RowKind::Charge, &mut self.charges),
             "退款" => (RowKind::Refund, &mut self.refunds),
@@ -71,12 +71,12 @@ impl Format for Alipay {
         self.is_complete = false;
         sum.rows += 1;
         sum.received += i128::from(cells.number("商家实收(元)", Unit::Major("CNY", 2))?);
-        let (at_ms, offset_s) = time::parse(cells.get("完成时间"), &time::BEIJING)?;
+        let (at_ms, offset_s) = context.time_in(cells.get("完成时间"), &time::BEIJING)?;
         Ok(Row {
             kind,
             reference: super::reference(cells.id("商户订单号")?),
-            refund: cells.id("退款批次号/请求号")?,
-            theirs: cells.id("支付宝交易号")?,
+            refund: cells.spare_id("退款批次号/请求号")?,
+            theirs: cells.spare_id("支付宝交易号")?,
             at_ms,
             offset_s,
             amount: cells.number("订单金额(元)", Unit::Major("CNY", 2))?,

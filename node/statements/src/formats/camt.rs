@@ -1,17 +1,24 @@
-//! Reads a bank statement in ISO 20022 camt.053. Each transaction of a batch becomes a row.
+//! Reads a bank statement in ISO 20022 camt.053, or the similar camt.052 and camt.054.
+//! Each transaction of a batch becomes a row.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
 use std::mem::take;
 
 use super::{Context, xml};
-use crate::{Row, RowKind, money, time};
+use crate::{Row, RowKind, money};
+
+const ROOTS: [&str; 3] = [
+    "/BkToCstmrStmt/Stmt",
+    "/BkToCstmrAcctRpt/Rpt",
+    "/BkToCstmrDbtCdtNtfctn/Ntfctn",
+];
 
 /// Reads all statements of a document. Returns false if it has none.
 pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
     let (mut statement, mut is_known) = (Statement::default(), false);
     xml::walk(text, |path, text, line| {
-        let Some((_, path)) = path.split_once("/BkToCstmrStmt/Stmt") else {
+        let Some((_, path)) = ROOTS.iter().find_map(|root| path.split_once(root)) else {
             return;
         };
         is_known = true;
@@ -138,6 +145,8 @@ impl Entry {
     fn book_part(&mut self, transaction: &Fields, context: &mut Context<'_>) {
         if self.is_booked() {
             context.line = transaction.line;
+            // The text of a batch may quote any of its transactions.
+            self.fields.texts.remove("AddtlNtryInf");
             let amount = self.book(transaction, transaction, context);
             *self.batch.get_or_insert(0) += amount;
         }
@@ -155,13 +164,16 @@ impl Entry {
         let hints = [
             transaction.get("RmtInf/Strd/CdtrRefInf/Ref"),
             transaction.get("RmtInf/Ustrd|AddtlTxInf"),
+            transaction.get("RmtInf/Strd/AddtlRmtInf"),
             self.fields.get("AddtlNtryInf"),
+            transaction.get("RltdPties/Dbtr/Nm|RltdPties/Dbtr/Pty/Nm"),
         ]
         .join(" ");
-        let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1");
+        let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1")
+            || !transaction.get("RtrInf/Rsn/Cd|RtrInf/Rsn/Prtry").is_empty();
         match (
             priced.amount(&self.fields),
-            time::parse(self.fields.get("BookgDt/Dt|BookgDt/DtTm"), &context.zone),
+            context.time(self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt")),
         ) {
             (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
                 context.row(Row {

@@ -1,11 +1,12 @@
-//! Reads PayPal's settlement report. The first cell gives the kind of line, and amounts are unsigned minor units.
+//! Reads PayPal's settlement report. The first cell gives the kind of line, and amounts are unsigned hundredths,
+//! even in yen.
 
 use std::collections::BTreeMap;
 
 use super::{Context, Format};
 use crate::money::Unit;
 use crate::table::Cells;
-use crate::{Item, Row, RowKind, money, time};
+use crate::{Item, Row, RowKind, money};
 
 #[derive(Default)]
 pub struct Paypal {
@@ -39,8 +40,8 @@ impl Format for Paypal {
                     has_section_start: true,
                     ..Self::default()
                 };
-                let (from_ms, _) = time::parse(cells.at(1), &context.zone)?;
-                let (last_ms, _) = time::parse(cells.at(2), &context.zone)?;
+                let (from_ms, _) = context.time(cells.at(1))?;
+                let (last_ms, _) = context.time(cells.at(2))?;
                 (context.emit)(Item::Period {
                     from_ms,
                     until_ms: last_ms + 1000,
@@ -83,7 +84,11 @@ impl Format for Paypal {
         let sums = self.sums.entry(currency.clone()).or_default();
         sums[usize::from(amount < 0)] += i128::from(amount.abs());
         sums[2 + usize::from(fee < 0)] += i128::from(fee.abs());
-        let kind = match cells.get("transaction_event_code") {
+        let kind = match cells
+            .get("transaction_event_code")
+            .to_ascii_uppercase()
+            .as_str()
+        {
             "T1107" if amount > 0 => RowKind::RefundFailed,
             "T1107" => RowKind::Refund,
             "T1106" | "T1201" | "T1202" if amount > 0 => RowKind::DisputeWon,
@@ -93,17 +98,16 @@ impl Format for Paypal {
             code if code.starts_with('T') => RowKind::Other,
             code => return Err(format!("{code:?} is not an event code like T0006")),
         };
-        let (at_ms, offset_s) =
-            time::parse(cells.get("transaction_completion_date"), &context.zone)?;
+        let (at_ms, offset_s) = context.time(cells.get("transaction_completion_date"))?;
         Ok(Row {
             kind,
             reference: cells.id("invoice_id")?,
-            theirs: cells.id("transaction_id")?,
+            theirs: cells.spare_id("transaction_id")?,
             hints: [cells.get("paypal_reference_id"), cells.get("custom_field")].join(" "),
             at_ms,
             offset_s,
-            amount,
-            fee_milli: -fee * 1000,
+            amount: minor_units(amount, &currency)?,
+            fee_milli: -minor_units(fee, &currency)? * 1000,
             currency,
             ..Row::default()
         })
@@ -114,8 +118,16 @@ impl Format for Paypal {
     }
 }
 
+fn minor_units(hundredths: i64, currency: &str) -> Result<i64, String> {
+    money::parse(
+        &money::number(hundredths.into(), 2),
+        money::decimals(currency),
+    )
+    .map_err(|_| format!("{hundredths} hundredths are not a valid amount in {currency}"))
+}
+
 fn signed(amount: i64, direction: &str) -> Result<i64, String> {
-    match direction {
+    match direction.to_ascii_uppercase().as_str() {
         "CR" => Ok(amount),
         "DR" => Ok(-amount),
         "" if amount == 0 => Ok(0),

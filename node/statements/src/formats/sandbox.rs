@@ -2,8 +2,8 @@
 
 use super::{Context, Format};
 use crate::money::Unit;
-use crate::table::Cells;
-use crate::{Row, RowKind, money, time};
+use crate::table::{Cells, is_rounded};
+use crate::{Row, RowKind, money};
 
 pub struct Sandbox;
 
@@ -13,8 +13,9 @@ impl Format for Sandbox {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let kind = match cells.get("kind").to_ascii_lowercase().as_str() {
-            "charge" => RowKind::Charge,
+        let name = cells.get("kind").to_ascii_lowercase();
+        let kind = match name.as_str() {
+            "charge" | "charge_pending" | "charge_failed" => RowKind::Charge,
             "refund" => RowKind::Refund,
             "refund_failed" => RowKind::RefundFailed,
             "dispute" => RowKind::Dispute,
@@ -23,7 +24,8 @@ impl Format for Sandbox {
         };
         let (at_ms, offset_s) = match cells.get("time").parse() {
             Ok(at_ms @ ..100_000_000_000_000) => (at_ms, 0),
-            _ => time::parse(cells.get("time"), &context.zone)?,
+            _ if is_rounded(cells.get("time")) => context.time(cells.get("time_utc|time"))?,
+            _ => context.time(cells.get("time"))?,
         };
         let theirs = cells.id("id")?;
         Ok(Row {
@@ -39,6 +41,7 @@ impl Format for Sandbox {
             amount: cells.number("amount", Unit::Minor)?,
             fee_milli: cells.number_or_zero("fee", Unit::Minor)? * 1000,
             currency: money::currency(cells.get("currency"))?,
+            is_pending: name == "charge_pending",
             ..Row::default()
         })
     }

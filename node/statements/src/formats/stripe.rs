@@ -1,9 +1,12 @@
-//! Reads Stripe's itemized payout reconciliation. The user chooses its columns, and amounts are in major units.
+//! Reads Stripe's itemized reports and its older balance history. The user chooses the columns, and
+//! amounts are in major units.
 
 use super::{Context, Format};
 use crate::money::Unit;
 use crate::table::Cells;
-use crate::{Row, RowKind, money, table, time};
+use crate::{Row, RowKind, money, table};
+
+const SOURCE: &str = "source_id|source|charge_id";
 
 pub struct Stripe {
     /// The columns of metadata. One of them may hold our reference.
@@ -15,7 +18,9 @@ impl Stripe {
         Self {
             metadata: header
                 .iter()
-                .filter(|name| name.starts_with("payment_metadata["))
+                .filter(|name| {
+                    name.starts_with("payment_metadata[") || name.ends_with("(metadata)")
+                })
                 .cloned()
                 .collect(),
         }
@@ -32,7 +37,7 @@ impl Stripe {
         }
         match &self.metadata[..] {
             [only] => cells.id(only),
-            _ => cells.id("payment_metadata[order]|payment_metadata[reference]"),
+            _ => cells.id("payment_metadata[order]|payment_metadata[reference]|order(metadata)"),
         }
     }
 }
@@ -40,12 +45,12 @@ impl Stripe {
 impl Format for Stripe {
     fn columns(&self) -> &'static [&'static str] {
         &[
-            "created_utc|created",
+            "created_utc|created(utc)|created",
             "currency",
-            "gross",
+            "gross|amount",
             "fee",
-            "reporting_category",
-            "source_id|charge_id",
+            "reporting_category|type",
+            SOURCE,
         ]
     }
 
@@ -53,7 +58,7 @@ impl Format for Stripe {
         let currency = money::currency(cells.get("currency"))?;
         let decimals = money::decimals(&currency);
         let (mut amount, mut fee) = (
-            cells.number("gross", Unit::Major(&currency, decimals))?,
+            cells.number("gross|amount", Unit::Major(&currency, decimals))?,
             cells.number_or_zero("fee", Unit::Major(&currency, decimals))?,
         );
         if !cells.get("net").is_empty()
@@ -65,32 +70,43 @@ impl Format for Stripe {
                 cells.get("net")
             ));
         }
+        let mut theirs = cells.id(SOURCE)?;
+        let is_of_dispute = theirs.starts_with("dp_") || theirs.starts_with("du_");
         let kind = match cells
-            .get("reporting_category")
+            .get("reporting_category|type")
             .to_ascii_lowercase()
             .as_str()
         {
-            "charge" => RowKind::Charge,
-            "refund" => RowKind::Refund,
+            "charge" | "payment" => RowKind::Charge,
+            "charge_failure" | "payment_failure_refund" => {
+                // The source may be the reversal instead of the charge.
+                if theirs.starts_with("pyr_") || !cells.get("charge_id").is_empty() {
+                    theirs = cells.id("charge_id")?;
+                }
+                RowKind::Charge
+            }
+            "adjustment" if is_of_dispute && amount < 0 => RowKind::Dispute,
+            "adjustment" if is_of_dispute => RowKind::DisputeWon,
+            "refund" | "payment_refund" => RowKind::Refund,
             "refund_failure" => RowKind::RefundFailed,
-            "dispute" | "charge_failure" => RowKind::Dispute,
+            "dispute" => RowKind::Dispute,
             "dispute_reversal" => RowKind::DisputeWon,
             "payout" | "payout_reversal" => RowKind::Payout,
-            "fee" => {
+            "fee" | "stripe_fee" => {
                 (amount, fee) = (0, fee - amount);
                 RowKind::Other
             }
             "" => return Err("the reporting category is empty".into()),
             _ => RowKind::Other,
         };
-        let (at_ms, offset_s) = match cells.get("created_utc") {
-            "" => time::parse(cells.get("created"), &context.zone)?,
-            utc => time::parse(utc, &jiff::tz::TimeZone::UTC)?,
+        let (at_ms, offset_s) = match cells.get("created_utc|created(utc)") {
+            "" => context.time(cells.get("created"))?,
+            utc => context.time_in(utc, &jiff::tz::TimeZone::UTC)?,
         };
         Ok(Row {
             kind,
             reference: self.reference(cells, context)?,
-            theirs: cells.id("source_id|charge_id")?,
+            theirs,
             hints: [cells.get("charge_id"), cells.get("payment_intent_id")].join(" "),
             at_ms,
             offset_s,

@@ -39,8 +39,13 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     Ok(true)
 }
 
-fn fields(mut line: &str) -> Option<Vec<&str>> {
-    let fields = WIDTHS.iter().map(|width| {
+fn fields(line: &str) -> Option<Vec<&str>> {
+    // A spreadsheet keeps each line in one cell, which it may quote and trim.
+    let mut line = line.trim_matches('"');
+    let fields = WIDTHS.iter().enumerate().map(|(index, width)| {
+        if index > KIND && (line.is_empty() || line.len() == *width) {
+            return Some(std::mem::take(&mut line).trim());
+        }
         let (field, rest) = line.split_at_checked(*width)?;
         line = rest.strip_prefix(' ')?;
         Some(field.trim())
@@ -104,5 +109,5 @@ fn sent_at_ms(query_id: &str, sent: &str) -> Result<u64, String> {
     let year = 2000 + number(&query_id[2..4])? + i64::from(is_next_year);
     let [month, day, hour, minute, second] = [0, 2, 4, 6, 8].map(|at| &sent[at..at + 2]);
     let text = format!("{year}-{month}-{day} {hour}:{minute}:{second}");
-    Ok(time::parse(&text, &time::BEIJING)?.0)
+    Ok(time::parse(&text, &time::BEIJING, None)?.0)
 }

@@ -2,7 +2,7 @@
 
 use super::{Context, Format};
 use crate::money::Unit;
-use crate::table::Cells;
+use crate::table::{Cells, column};
 use crate::{Row, RowKind, money, time};
 
 /// The columns of the totals, each with the column that it sums. Older accounts use the second names.
@@ -39,7 +39,7 @@ impl Format for Wechat {
 
     fn frame(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
         if cells.at(0) == "总交易单数" {
-            self.totals_header = Some(cells.values.to_vec());
+            self.totals_header = Some(cells.values.iter().map(|name| column(name)).collect());
             return Ok(true);
         }
         let Some(header) = self.totals_header.take() else {
@@ -64,8 +64,8 @@ impl Format for Wechat {
         context.check_totals(&totals).map(|()| true)
     }
 
-    fn row(&mut self, cells: Cells<'_>, _: &Context<'_>) -> Result<Row, String> {
-        let (at_ms, offset_s) = time::parse(cells.get("交易时间"), &time::BEIJING)?;
+    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
+        let (at_ms, offset_s) = context.time_in(cells.get("交易时间"), &time::BEIJING)?;
         self.is_complete = false;
         self.rows += 1;
         for ((_, name), sum) in TOTALS.into_iter().zip(&mut self.sums_milli) {
@@ -81,22 +81,31 @@ impl Format for Wechat {
             currency: currency.clone(),
             ..Row::default()
         };
-        match cells.get("交易状态") {
+        match cells.get("交易状态").to_ascii_uppercase().as_str() {
             "SUCCESS" => Ok(Row {
                 kind: RowKind::Charge,
-                theirs: cells.id("微信订单号")?,
+                theirs: cells.spare_id("微信订单号")?,
                 amount: cells.number(AMOUNT, Unit::Major(&currency, decimals))?,
                 ..row
             }),
-            "REFUND" | "REVOKED" => Ok(Row {
-                kind: RowKind::Refund,
-                refund: cells.id("商户退款单号")?,
-                theirs: cells.id("微信退款单号")?,
-                hints: cells.id("微信订单号")?,
-                amount: -cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?,
-                is_pending: !matches!(cells.get("退款状态"), "SUCCESS" | ""),
-                ..row
-            }),
+            "REFUND" | "REVOKED" => {
+                let amount =
+                    cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?;
+                let state = cells.get("退款状态").to_ascii_uppercase();
+                let (kind, amount) = match state.as_str() {
+                    "SUCCESS" | "PROCESSING" | "" => (RowKind::Refund, -amount),
+                    _ => (RowKind::RefundFailed, amount),
+                };
+                Ok(Row {
+                    kind,
+                    refund: cells.spare_id("商户退款单号")?,
+                    theirs: cells.spare_id("微信退款单号")?,
+                    hints: cells.spare_id("微信订单号")?,
+                    amount,
+                    is_pending: state == "PROCESSING",
+                    ..row
+                })
+            }
             other => Err(format!("unknown transaction status {other:?}")),
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::take;
 use std::path::PathBuf;
 
+use super::debits::Debits;
 use crate::compare::{Fault, Verdict, compare};
 use crate::coverage::{Coverage, Place};
 use crate::join::{Entry, Joined};
@@ -12,6 +13,7 @@ use crate::{Difference, DifferenceKind, Options, Order, Row, RowKind, Summary, m
 
 pub struct Tally<'a> {
     pub summary: Summary,
+    pub debits: Debits,
     files: &'a [PathBuf],
     options: &'a Options,
     report: &'a mut dyn FnMut(Difference),
@@ -30,6 +32,7 @@ impl<'a> Tally<'a> {
     ) -> Self {
         Self {
             summary: Summary::default(),
+            debits: Debits::default(),
             files,
             options,
             report,
@@ -45,8 +48,11 @@ impl<'a> Tally<'a> {
             Joined::Repeated => self.summary.repeated += 1,
             Joined::Alone(entry) if entry.is_broken => {}
             Joined::Alone(entry) => self.alone(&entry, coverage),
-            Joined::Order(order, entries) => {
+            Joined::Order(order, mut entries) => {
                 entries.iter().for_each(|entry| self.sum(&entry.row));
+                let unpaid =
+                    entries.extract_if(.., |entry| self.debits.is_unpaid(&entry.row, Some(&order)));
+                self.summary.unrelated += unpaid.count() as u64;
                 for verdict in compare(&order, &entries, coverage) {
                     self.verdict(&order, verdict, coverage);
                 }
@@ -135,6 +141,7 @@ impl<'a> Tally<'a> {
             self.skip(row);
         } else if matches!(row.kind, RowKind::Payout | RowKind::Other)
             || (row.is_bank() && !has_prefix)
+            || self.debits.is_unpaid(row, None)
         {
             self.summary.unrelated += 1;
         } else {

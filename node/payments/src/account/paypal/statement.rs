@@ -10,23 +10,44 @@ use crate::account::{Date, Failure};
 pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
     let from_s = midnight_s(day);
     let mut rows = Rows::new();
+    let mut periods = vec![(from_s, from_s + DAY_S - 1)];
+    while let Some((first_s, last_s)) = periods.pop() {
+        match search(paypal, (first_s, last_s)) {
+            Ok(found) => found.iter().try_for_each(|one| add(&mut rows, one))?,
+            // PayPal serves at most 10,000 transactions for one period.
+            Err(why) if first_s < last_s && why.to_string().contains("RESULTSET_TOO_LARGE") => {
+                let middle_s = first_s.midpoint(last_s);
+                periods.extend([(middle_s + 1, last_s), (first_s, middle_s)]);
+            }
+            Err(why) => return Err(why),
+        }
+    }
+    Ok(rows.into_bytes())
+}
+
+/// Returns the transactions of a period, including those of its last second.
+fn search(
+    paypal: &Paypal,
+    (first_s, last_s): (u64, u64),
+) -> Result<Vec<serde_json::Value>, Failure> {
+    let mut found = Vec::new();
     for page in 1..=PAGES_MAX as u64 {
         let asked = query([
-            ("start_date", moment(from_s).to_string()),
-            ("end_date", moment(from_s + DAY_S - 1).to_string()),
+            ("start_date", moment(first_s).to_string()),
+            ("end_date", moment(last_s).to_string()),
             ("page_size", "500".to_owned()),
             ("page", page.to_string()),
         ]);
         let list = paypal.get(&format!("/v1/reporting/transactions?{asked}"))?;
         for details in items(&list["transaction_details"]) {
-            add(&mut rows, &details["transaction_info"])?;
+            found.push(details["transaction_info"].clone());
         }
         if page
             >= list["total_pages"]
                 .as_u64()
                 .ok_or_else(|| missing("total_pages"))?
         {
-            return Ok(rows.into_bytes());
+            return Ok(found);
         }
     }
     Err(Failure::Unknown(

@@ -18,7 +18,12 @@ pub fn fetch(stripe: &Stripe, day: Date) -> Result<Vec<u8>, Failure> {
         PAGES_MAX,
         |found| {
             let kind = match word(&found["reporting_category"]) {
+                // A debit is listed when it is submitted. Its failure may be in the statement of a later day.
+                "charge" if matches!(word(&found["source"]["status"]), "pending" | "failed") => {
+                    "charge_pending"
+                }
                 "charge" => "charge",
+                "charge_failure" => "charge_failed",
                 "refund" => "refund",
                 "refund_failure" => "refund_failed",
                 "dispute" => "dispute",
@@ -31,7 +36,7 @@ pub fn fetch(stripe: &Stripe, day: Date) -> Result<Vec<u8>, Failure> {
                 source["metadata"]["number"].as_str(),
             ) {
                 (Some(charge), Some(number)) => format!("{charge}/{number}"),
-                (Some(charge), None) if source["object"] == "refund" => {
+                (Some(charge), None) if source["object"] == "refund" && kind != "charge_failed" => {
                     format!("{charge}/{}", word(&source["id"]))
                 }
                 (Some(charge), None) => charge.to_owned(),

@@ -1,0 +1,40 @@
+//! Recognises the rows of bank debits that brought no money. Stripe lists a debit as a charge when it is submitted,
+//! and reverses it with a second row if it fails.
+
+use std::collections::HashSet;
+
+use crate::{Kind, Order, Row, RowKind};
+
+#[derive(Default)]
+pub struct Debits {
+    /// The ID of each failed charge, or else our reference, with the amount.
+    failed: HashSet<(String, i64)>,
+}
+
+impl Debits {
+    pub fn note(&mut self, row: &Row) {
+        if row.is_failed_charge()
+            && let Some(name) = row
+                .names()
+                .find(|name| row.theirs.is_empty() || *name == row.theirs)
+        {
+            self.failed.insert((name.into(), -row.amount));
+        }
+    }
+
+    /// Returns whether the row is of a pending or failed debit that we have not counted as money either.
+    pub fn is_unpaid(&self, row: &Row, order: Option<&Order>) -> bool {
+        let charges = || {
+            let movements = order.into_iter().flat_map(|order| &order.movements);
+            movements.filter(|ours| ours.kind == Kind::Charge)
+        };
+        let has_failed = |name: &str| self.failed.contains(&(name.into(), row.amount));
+        row.kind == RowKind::Charge
+            && !charges()
+                .any(|ours| ours.is_done && (ours.theirs == row.theirs || ours.theirs.is_empty()))
+            && (row.is_pending
+                || row.is_failed_charge()
+                || row.names().any(has_failed)
+                || charges().any(|ours| !ours.is_done && ours.amount == row.amount))
+    }
+}

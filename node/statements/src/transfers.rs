@@ -1,0 +1,271 @@
+//! Decides which lines of a bank statement pay for which orders. It records nothing.
+//!
+//! A booking is named by its day, its amount and its rank among equal bookings of the order. Banks' own IDs and texts
+//! differ between formats, but this name does not, so repeated and overlapping statements count once.
+
+pub(crate) mod references;
+
+use std::collections::HashMap;
+use std::io;
+
+use jiff::civil::Date;
+
+use self::references::{Index, Text};
+use crate::{Item, Options, Row, RowKind, source, time};
+
+const LINES_MAX: usize = 50_000;
+const BY_HAND: &str = "manual/";
+
+/// An order whose buyer was asked to transfer money.
+#[derive(Clone, Debug)]
+pub struct Expected {
+    pub reference: String,
+    pub amount: i64,
+    pub currency: String,
+    pub is_awaited: bool,
+    /// The name and amount of each recorded booking.
+    pub bookings: Vec<(String, i64)>,
+}
+
+/// A line of the statement, or one order's share of it.
+#[derive(Clone, Debug)]
+pub struct Finding {
+    pub row: Row,
+    /// The position among the expected transfers.
+    pub order: Option<usize>,
+    pub verdict: Verdict,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// The money is to be recorded under this name.
+    New(String),
+    Known,
+    /// Staff have recorded this amount for it.
+    RecordedByHand(i64),
+    /// The bank has reversed a booking.
+    Returned,
+    /// A person must confirm the order.
+    Similar,
+    /// A person must divide the money between orders.
+    Ambiguous,
+    NoMatch,
+    Unreadable(String),
+}
+
+/// Names a booking that staff record. Equal arguments mean the same booking.
+pub fn manual_name(day: Date, id: &str) -> String {
+    format!("{BY_HAND}{day}/{id}")
+}
+
+/// Returns the day in a booking's name.
+fn day_of_name(name: &str) -> Option<Date> {
+    name.split('/').find_map(|part| part.parse().ok())
+}
+
+/// Returns noon in UTC of the day in a booking's name.
+pub fn booked_at_ms(name: &str) -> Option<u64> {
+    let noon = day_of_name(name)?.at(12, 0, 0, 0);
+    jiff::tz::Offset::UTC
+        .to_timestamp(noon)
+        .ok()?
+        .as_millisecond()
+        .try_into()
+        .ok()
+}
+
+/// Returns the day on which the bank booked a row.
+pub fn day_of(row: &Row) -> Date {
+    let days = time::day(row.at_ms, row.offset_s);
+    jiff::civil::date(1970, 1, 1).saturating_add(jiff::SignedDuration::from_hours(days as i64 * 24))
+}
+
+/// Judges the incoming and returned money of a statement, from the oldest booking on.
+pub fn match_statement(
+    file: &[u8],
+    options: &Options,
+    expected: &[Expected],
+) -> io::Result<Vec<Finding>> {
+    let mut findings = read(file, options)?;
+    findings.sort_by_key(|it| (day_of(&it.row), it.row.amount < 0));
+    let index = Index::new(expected.iter().map(|it| it.reference.as_str()));
+    let mut findings = Vec::from_iter(
+        findings
+            .into_iter()
+            .flat_map(|it| assign(it, &index, expected)),
+    );
+    let mut by_order = HashMap::<_, Vec<_>>::new();
+    for finding in &mut findings {
+        if let Some(order) = finding.order {
+            by_order.entry(order).or_default().push(finding);
+        }
+    }
+    for (order, mut own) in by_order {
+        name_bookings(&mut own, &expected[order]);
+        find_manual_bookings(&mut own, &expected[order]);
+        drop_returned_bookings(&mut own);
+    }
+    Ok(findings)
+}
+
+fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
+    let (mut findings, mut is_of_bank) = (Vec::new(), true);
+    source::read_upload(file, options, |item| {
+        let unreadable = |line, cause: String, hints| {
+            (
+                Row {
+                    line,
+                    hints,
+                    ..Row::default()
+                },
+                Verdict::Unreadable(format!("{cause:.300}")),
+            )
+        };
+        let (mut row, verdict) = match item {
+            Item::Row(row) if row.amount > 0 || row.kind != RowKind::Bank => {
+                is_of_bank &= row.is_bank();
+                (row, Verdict::NoMatch)
+            }
+            Item::Broken { line, cause, text } => unreadable(line, cause, text),
+            Item::WrongTotal { line, cause } => unreadable(line, cause, String::new()),
+            Item::Row(_) | Item::Period { .. } => return,
+        };
+        if findings.len() <= LINES_MAX {
+            (row.hints, row.theirs) = (format!("{:.1000}", row.hints), String::new());
+            findings.push(Finding {
+                row,
+                order: None,
+                verdict,
+            });
+        }
+    })?;
+    if !is_of_bank {
+        return Err(io::Error::other(
+            "it is from a payment provider. Use the statement of the bank account",
+        ));
+    }
+    if findings.len() > LINES_MAX {
+        return Err(io::Error::other(format!(
+            "it has more than {LINES_MAX} bookings. Export a shorter period"
+        )));
+    }
+    Ok(findings)
+}
+
+/// Finds the orders of a line. Money that is certainly theirs becomes `New`, still without a name.
+fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Finding> {
+    if finding.verdict != Verdict::NoMatch {
+        return vec![finding];
+    }
+    let (row, text) = (&finding.row, Text::of(&finding.row));
+    let (exact, similar) = index.find(&text);
+    let quoted = || exact.iter().map(|at| &expected[*at]);
+    let share = |order, amount, verdict| Finding {
+        row: Row {
+            amount,
+            ..row.clone()
+        },
+        order,
+        verdict,
+    };
+    let whole = |order, verdict| vec![share(order, row.amount, verdict)];
+    let is_sum = quoted().all(|it| it.currency == row.currency)
+        && quoted().map(|it| i128::from(it.amount)).sum::<i128>() == i128::from(row.amount.abs());
+    let quotes_others = !similar.is_empty()
+        || text
+            .references()
+            .any(|found| quoted().all(|it| it.reference != found));
+    let certain = || {
+        if row.kind == RowKind::Returned {
+            Verdict::Returned
+        } else {
+            Verdict::New(String::new())
+        }
+    };
+    match (&exact[..], &similar[..]) {
+        ([], []) => whole(None, Verdict::NoMatch),
+        ([], &[order]) if row.kind == RowKind::Bank => whole(Some(order), Verdict::Similar),
+        ([_, ..], _) if is_sum && !quotes_others => {
+            let shares = exact.iter().map(|at| {
+                share(
+                    Some(*at),
+                    expected[*at].amount * row.amount.signum(),
+                    certain(),
+                )
+            });
+            shares.collect()
+        }
+        // The excess may be for an order of another event, whose shortened reference cannot be recognised.
+        (&[order], [])
+            if row.kind == RowKind::Bank
+                && row.amount > expected[order].amount
+                && text.references().next().is_none() =>
+        {
+            whole(Some(order), Verdict::Similar)
+        }
+        (&[order], _) if !quotes_others => whole(Some(order), certain()),
+        _ => whole(None, Verdict::Ambiguous),
+    }
+}
+
+fn name_bookings(findings: &mut [&mut Finding], order: &Expected) {
+    let mut ranks = HashMap::<String, u32>::new();
+    for finding in findings
+        .iter_mut()
+        .filter(|it| matches!(it.verdict, Verdict::New(_)))
+    {
+        let row = &finding.row;
+        let stem = format!("{}/{}{}", day_of(row), row.amount, row.currency);
+        let rank = ranks.entry(stem.clone()).or_default();
+        *rank += 1;
+        let name = format!("{stem}/{rank}");
+        let is_known = order.bookings.iter().any(|(known, _)| *known == name);
+        finding.verdict = if is_known {
+            Verdict::Known
+        } else {
+            Verdict::New(name)
+        };
+    }
+}
+
+/// Keeps money that staff have recorded from counting again, which would make it look like a second payment to refund.
+fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
+    let manual = order
+        .bookings
+        .iter()
+        .filter(|(name, _)| name.starts_with(BY_HAND));
+    let mut manual =
+        Vec::from_iter(manual.map(|(name, amount)| (day_of_name(name), *amount, *amount)));
+    for needs_same_amount in [true, false] {
+        for finding in findings
+            .iter_mut()
+            .filter(|it| matches!(it.verdict, Verdict::New(_) | Verdict::Similar))
+        {
+            let row = &finding.row;
+            let found = manual.iter_mut().find(|(day, _, left)| {
+                if needs_same_amount {
+                    *left == row.amount && (!order.is_awaited || *day >= Some(day_of(row)))
+                } else {
+                    *left > 0 && !order.is_awaited
+                }
+            });
+            if let Some((_, amount, left)) = found {
+                *left -= row.amount;
+                finding.verdict = Verdict::RecordedByHand(*amount);
+            }
+        }
+    }
+}
+
+/// Keeps money from being recorded if the same statement shows that the bank took it back.
+fn drop_returned_bookings(findings: &mut [&mut Finding]) {
+    let mut unrecorded = HashMap::<i64, Vec<_>>::new();
+    for finding in findings {
+        let amount = finding.row.amount;
+        if matches!(finding.verdict, Verdict::New(_)) {
+            unrecorded.entry(amount).or_default().push(finding);
+        } else if let Some(credit) = unrecorded.get_mut(&-amount).and_then(Vec::pop) {
+            credit.verdict = Verdict::Returned;
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Finds creditor references in the text of a transfer. Payers and banks change their case, break them up, run them
+//! into other words and leave out their start.
+
+use std::collections::{BTreeSet, HashMap};
+
+use crate::Row;
+
+/// A reference is `RF`, two check digits and a random body.
+const HEAD: usize = 4;
+const BODY: usize = 12;
+/// One typing error leaves this many characters intact at one end of the body, and this many of its pairs.
+const END: usize = 5;
+const PAIRS: usize = 8;
+
+/// The letters and digits of a row's text, in upper case.
+pub struct Text(String);
+
+/// The references by the ends of their bodies, each with its position.
+pub struct Index<'a>(HashMap<&'a [u8], Vec<(usize, &'a str)>>);
+
+impl Text {
+    pub fn of(row: &Row) -> Self {
+        let text = units::text::fold(&format!("{:.1000}{:.100}", row.hints, row.reference));
+        Self(
+            text.replace(|letter: char| !letter.is_ascii_alphanumeric(), "")
+                .to_ascii_uppercase(),
+        )
+    }
+
+    /// Returns the whole references whose check digits are right, whichever event they belong to.
+    pub fn references(&self) -> impl Iterator<Item = &str> {
+        let starts = self.0.match_indices("RF");
+        starts
+            .filter_map(|(at, _)| self.0.get(at..at + HEAD + BODY))
+            .filter(|found| {
+                let values = found
+                    .chars()
+                    .cycle()
+                    .skip(HEAD)
+                    .take(found.len())
+                    .filter_map(|it| it.to_digit(36));
+                found[2..HEAD].parse::<u8>().is_ok()
+                    && values.fold(0, |rest, value| {
+                        (rest * if value < 10 { 10 } else { 100 } + value) % 97
+                    }) == 1
+            })
+    }
+}
+
+impl<'a> Index<'a> {
+    pub fn new(references: impl Iterator<Item = &'a str>) -> Self {
+        let mut ends = HashMap::<_, Vec<_>>::new();
+        for (at, reference) in references.enumerate() {
+            if let Some(body) = reference.get(HEAD..HEAD + BODY) {
+                for end in [&body.as_bytes()[..END], &body.as_bytes()[BODY - END..]] {
+                    ends.entry(end).or_default().push((at, body));
+                }
+            }
+        }
+        Self(ends)
+    }
+
+    /// Returns the positions of the references that the text quotes, and of those that it nearly quotes.
+    pub fn find(&self, Text(text): &Text) -> (Vec<usize>, Vec<usize>) {
+        let (mut exact, mut similar) = (Vec::new(), Vec::new());
+        let hits = text
+            .as_bytes()
+            .windows(END)
+            .filter_map(|end| self.0.get(end));
+        for &(at, body) in BTreeSet::from_iter(hits.flatten()) {
+            let is_in_text = |pair: &&[u8]| text.as_bytes().windows(2).any(|other| other == *pair);
+            if text.contains(body) {
+                exact.push(at);
+            } else if body.as_bytes().windows(2).filter(is_in_text).count() >= PAIRS {
+                similar.push(at);
+            }
+        }
+        (exact, similar)
+    }
+}

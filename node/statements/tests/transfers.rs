@@ -1,0 +1,137 @@
+//! Matches bank statements with awaited transfers.
+
+use statements::Options;
+use statements::transfers::Verdict::{self, *};
+use statements::transfers::{Expected, match_statement};
+
+const A: &str = "RF1834679ACDEFHJ";
+const B: &str = "RF10KMNPRTUVWXY3";
+const OTHER_EVENT: &str = "RF35YXW9V7U6T4R3";
+const FIRST: &str = "2026-09-04/5000EUR/1";
+
+/// Both orders cost 50.00. The first has these bookings.
+fn judge(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> {
+    let expected = [(A, bookings), (B, &[][..])].map(|(reference, bookings)| Expected {
+        reference: reference.into(),
+        amount: 5000,
+        currency: "EUR".into(),
+        is_awaited: bookings.iter().map(|it| it.1).sum::<i64>() < 5000,
+        bookings: bookings.iter().map(|it| (it.0.into(), it.1)).collect(),
+    });
+    let options = Options {
+        currency: Some("EUR".into()),
+        ..Options::default()
+    };
+    let found = match_statement(file.as_bytes(), &options, &expected).unwrap();
+    found.into_iter().map(|it| (it.order, it.verdict)).collect()
+}
+
+fn csv(amount: &str, text: &str) -> String {
+    format!("Date,Amount,Reference\n2026-09-04,{amount},{text}\n")
+}
+
+fn new(order: usize, name: &str) -> (Option<usize>, Verdict) {
+    (Some(order), New(name.into()))
+}
+
+#[test]
+fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
+    for text in [
+        &format!("SVWZ+Tickets{A}thanks"),
+        "rf00 34679-acd efhj",
+        "３４６７９ACDEFHJ",
+        "\"34679A\nCDEFHJ\"",
+    ] {
+        assert_eq!(judge(&csv("50", text), &[]), [new(0, FIRST)], "{text}");
+    }
+    for text in ["34679ACDEFH", "34679CADEFHJ", "34879ACDEFHJ"] {
+        assert_eq!(judge(&csv("50", text), &[]), [(Some(0), Similar)], "{text}");
+    }
+    assert_eq!(judge(&csv("50", "Invoice 34679"), &[]), [(None, NoMatch)]);
+}
+
+#[test]
+fn only_booked_credits_count_in_every_layout() {
+    for file in [
+        "Konto;1\n\nBuchungstag;Verwendungszweck;Betrag;Waehrung;Info\n04.09.26;@;50,00;EUR;Umsatz gebucht\n05.09.26;@;50,00;EUR;Umsatz vorgemerkt",
+        "Buchungsdatum;Verwendungszweck;Betrag (€)\n04.09.2026;@;50,00 €\n04.09.2026;@;-50,00 €",
+        "Buchungstag;Vorgang/Verwendungszweck;Umsatz;Soll/Haben\n4.9.2026;@;50;H\n4.9.2026;@;50;S",
+        "Datum,Af Bij,Bedrag (EUR),Mededelingen\n20260904,Bij,\"50,00\",@\n20260904,Af,\"50,00\",@",
+        "Date,Description,Paid out,Paid in\n4 Sep 2026,@,,50.00\n4 Sep 2026,@,50.00,\nTotal,,50,50",
+        "交易日期,收入金额,支出金额,附言\n2026年9月4日,50,0,@",
+    ] {
+        assert_eq!(judge(&file.replace('@', A), &[]), [new(0, FIRST)], "{file}");
+    }
+}
+
+#[test]
+fn overlapping_statement_adds_only_the_second_payment() {
+    assert_eq!(
+        judge(&csv("50", A).repeat(2), &[(FIRST, 5000)]),
+        [(Some(0), Known), new(0, "2026-09-04/5000EUR/2")]
+    );
+}
+
+#[test]
+fn money_recorded_by_hand_does_not_count_again() {
+    for amount in ["50", "48"] {
+        assert_eq!(
+            judge(&csv(amount, A), &[("manual/2026-09-01/rest", 5000)]),
+            [(Some(0), RecordedByHand(5000))]
+        );
+    }
+    let half = csv("25", A);
+    assert_eq!(
+        judge(&half, &[("manual/2026-09-05/1", 2500)]),
+        [(Some(0), RecordedByHand(2500))]
+    );
+    assert_eq!(
+        judge(&half, &[("manual/2026-09-01/1", 2500)]),
+        [new(0, "2026-09-04/2500EUR/1")]
+    );
+}
+
+#[test]
+fn transfer_for_several_orders_is_divided_only_if_it_adds_up() {
+    assert_eq!(
+        judge(&csv("100", &[A, B].concat()), &[]),
+        [new(0, FIRST), new(1, FIRST)]
+    );
+    for (amount, other) in [("90", B), ("50", OTHER_EVENT), ("100", OTHER_EVENT)] {
+        assert_eq!(
+            judge(&csv(amount, &[A, other].concat()), &[]),
+            [(None, Ambiguous)]
+        );
+    }
+}
+
+#[test]
+fn batch_pays_each_order_except_one_whose_money_went_back() {
+    let part = |text: &str| {
+        format!(
+            "<TxDtls><Amt Ccy='EUR'>50</Amt><RmtInf><Ustrd>{}</Ustrd><Ustrd>{}</Ustrd></RmtInf></TxDtls>",
+            &text[..7],
+            &text[7..]
+        )
+    };
+    let entry = |head: &str, parts: String| {
+        format!(
+            "<Ntry>{head}<BookgDt><Dt>2026-09-04</Dt></BookgDt><NtryDtls>{parts}</NtryDtls><AddtlNtryInf>{B}</AddtlNtryInf></Ntry>"
+        )
+    };
+    let file = format!(
+        "<Document><BkToCstmrStmt><Stmt>{}{}</Stmt></BkToCstmrStmt></Document>",
+        entry(
+            "<Amt Ccy='EUR'>100</Amt><CdtDbtInd>CRDT</CdtDbtInd>",
+            part(B) + &part(A)
+        ),
+        entry(
+            "<Amt Ccy='EUR'>50</Amt><CdtDbtInd>DBIT</CdtDbtInd><RvslInd>true</RvslInd>",
+            part(B)
+        ),
+    );
+    assert_eq!(
+        judge(&file, &[]),
+        [(Some(1), Returned), new(0, FIRST), (Some(1), Returned)]
+    );
+}
