@@ -76,6 +76,14 @@ pub enum About {
     WaitingList {
         until: String,
     },
+    /// A bank transfer or a debit whose order is not placed yet. `occasion` is a table of the language files.
+    SlowPayment {
+        occasion: &'static str,
+        amount: String,
+        until: String,
+        /// Labels with their values, for a transfer that is still expected.
+        bank_details: Vec<(String, String)>,
+    },
     /// A shop's sign-in link, with a code unless that is empty. It is sent only by email.
     SignIn {
         code: String,
@@ -118,6 +126,8 @@ pub enum EventChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RefundMethod {
     Provider,
+    /// Staff pay it from the bank account that the buyer paid into.
+    BankTransfer,
     /// The provider pays it after an open dispute, unless the buyer's bank returns the money.
     AfterDispute,
     /// The counter or the shop that collected the money pays it.
@@ -215,6 +225,13 @@ pub struct PriceLine {
 impl Notice {
     fn phrases(&self) -> &Language {
         self.details.languages.find(&self.language)
+    }
+
+    fn bank_details(&self) -> &[(String, String)] {
+        match &self.about {
+            About::SlowPayment { bank_details, .. } => bank_details,
+            _ => &[],
+        }
     }
 
     fn tickets(&self) -> &[NoticeTicket] {

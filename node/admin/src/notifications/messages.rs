@@ -198,6 +198,7 @@ impl Draft {
             (_, OutboxTopic::Reissued | OutboxTopic::CodeChanged { .. }) => "order.reissued",
             (_, OutboxTopic::Returned { .. } | OutboxTopic::Reversed { .. }) => "order.returned",
             (_, OutboxTopic::PaymentChanged) => "order.payment_changed",
+            (_, OutboxTopic::SlowPayment { .. }) => "payment.updated",
             (_, OutboxTopic::Given { .. }) => "ticket.given",
             (_, OutboxTopic::GiftPassedOn { .. }) => "ticket.passed_on",
             (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",

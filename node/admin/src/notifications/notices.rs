@@ -2,6 +2,7 @@
 
 mod facts;
 mod money;
+mod slow_payment;
 #[cfg(test)]
 mod tests;
 mod ticket_pages;
@@ -15,7 +16,7 @@ use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use post::{
     About, Attachment, Details, EventChange, Language, Notice, NoticeTicket, Organiser,
-    TicketOutcome,
+    RefundMethod, TicketOutcome,
 };
 use tickets::TicketId;
 
@@ -91,9 +92,11 @@ pub fn write(facts: &Facts, head: &Letterhead, to: &Person, format: Format) -> N
         name: to.name.clone(),
         language: to.language.clone(),
         event: performance.title(tag).to_owned(),
-        order: purchase
-            .map(|purchase| id_text(purchase.id.0))
-            .unwrap_or_default(),
+        order: match (&facts.occasion, purchase) {
+            (Occasion::SlowPayment(payment), _) => id_text(payment.order.0),
+            (_, Some(purchase)) => id_text(purchase.id.0),
+            _ => String::new(),
+        },
         about,
         details,
     }
@@ -127,8 +130,16 @@ impl Writer<'_> {
                 amount: self.amount(amount),
             },
             Occasion::Reversal(ref reversal, status) => {
-                reversals::notice(reversal, self.currency(), status)
+                let mut about = reversals::notice(reversal, self.currency(), status);
+                if self.facts.is_bank_transfer
+                    && let About::Reversal { refunds, .. } = &mut about
+                    && let Some(part) = refunds.iter_mut().find(|it| it.0 == RefundMethod::Provider)
+                {
+                    part.0 = RefundMethod::BankTransfer;
+                }
+                about
             }
+            Occasion::SlowPayment(ref payment) => self.slow_payment(payment),
             Occasion::Moved => self.moved(),
             Occasion::Cancelled => About::Cancelled,
             Occasion::Reminder { opens_at_ms } => About::OpeningSoon {

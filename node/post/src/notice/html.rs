@@ -26,7 +26,11 @@ pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
     for text in [&wording.greeting, &wording.text, &wording.more] {
         body += &element("p", "margin:0 0 12px", text);
     }
-    let mut rows = vec![row("", &body), section(&event(notice))];
+    let mut rows = vec![
+        row("", &body),
+        section(&bank_details(notice)),
+        section(&event(notice)),
+    ];
     rows.extend(
         wording
             .link
@@ -147,6 +151,15 @@ fn event(notice: &Notice) -> String {
         "padding:16px;background-color:#f2f5fc;border-radius:8px",
         &content,
     ))
+}
+
+fn bank_details(notice: &Notice) -> String {
+    let value_style = "margin-bottom:10px;font-size:17px;font-weight:bold";
+    let rows = notice.bank_details().iter();
+    let rows = rows
+        .map(|(label, value)| element("div", MUTED, label) + &element("div", value_style, value));
+    let style = format!("padding:16px 16px 6px;border:{RULE};border-radius:8px");
+    table(&row(&style, &String::from_iter(rows)))
 }
 
 fn button(label: &str, address: &str) -> String {

@@ -33,6 +33,7 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         block([&wording.greeting]),
         block([&wording.text]),
         block([&wording.more]),
+        block(bank_details(notice)),
         block(event.chain([&details.venue, &details.address])),
         block(
             wording
@@ -85,6 +86,11 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
     blocks.join("\n\n") + "\n"
 }
 
+fn bank_details(notice: &Notice) -> Vec<String> {
+    let rows = notice.bank_details().iter();
+    Vec::from_iter(rows.map(|(label, value)| notice.phrases().labelled(label, value)))
+}
+
 /// Puts each text that is not empty on one line.
 fn block(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let lines = texts.into_iter().map(|text| line(text.as_ref()));
@@ -119,7 +125,9 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
         _ if details.order_number.is_empty() => ("label.order", &notice.order),
         _ => ("label.order", &details.order_number),
     };
-    if !reference.is_empty() {
+    if !notice.bank_details().is_empty() {
+        sentences.push(language.list(&bank_details(notice)));
+    } else if !reference.is_empty() {
         sentences.push(language.labelled(language.text(label), reference));
     }
     let text = line(&language.paragraph(&sentences));

@@ -109,7 +109,7 @@ fn occasion(notice: &Notice) -> &'static str {
         About::WaitingList { .. } => "waiting_list",
         About::Cancelled => "cancelled",
         About::SignIn { .. } => "sign_in",
-        About::Staff { occasion, .. } => occasion,
+        About::Staff { occasion, .. } | About::SlowPayment { occasion, .. } => occasion,
         About::Test => "test",
     }
 }
@@ -129,6 +129,9 @@ fn text(notice: &Notice, occasion: &str) -> String {
         About::Staff { values, .. } => {
             let values = values.iter().map(|(name, value)| (*name, value.as_str()));
             language.fill(&key, &Vec::from_iter(values))
+        }
+        About::SlowPayment { amount, until, .. } => {
+            language.fill(&key, &[event, ("amount", amount), ("time", until)])
         }
         About::Given { ticket } => with(&key, "ticket", ticket),
         About::Offered { ticket, price } => {
@@ -175,6 +178,7 @@ fn refund_phrase(method: RefundMethod) -> &'static str {
     match method {
         RefundMethod::Provider => "refund.provider",
         RefundMethod::AfterDispute => "refund.after_dispute",
+        RefundMethod::BankTransfer => "refund.bank_transfer",
         RefundMethod::Seller => "refund.seller",
         RefundMethod::Voucher => "refund.voucher",
         RefundMethod::VoucherPayout => "refund.voucher_payout",

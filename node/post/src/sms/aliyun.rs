@@ -48,6 +48,8 @@ pub enum Occasion {
     NewVenue,
     YourTurn,
     WaitingList,
+    /// Any step of a bank transfer or a pending debit.
+    SlowPayment,
     Test,
 }
 
@@ -104,6 +106,7 @@ impl Occasion {
             About::Refund { .. } | About::Reversal { .. } => Occasion::Refund,
             About::Moved { .. } => Occasion::Moved,
             About::Cancelled => Occasion::Cancelled,
+            About::SlowPayment { .. } => Occasion::SlowPayment,
         }
     }
 
@@ -145,6 +148,7 @@ impl Variable {
             About::Tickets { .. }
             | About::Given { .. }
             | About::Cancelled
+            | About::SlowPayment { .. }
             | About::SignIn { .. }
             | About::Staff { .. }
             | About::Test => ("", "", ""),

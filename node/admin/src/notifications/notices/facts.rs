@@ -8,14 +8,18 @@ use domain::after_sale::{
 };
 use domain::ids::OrderId;
 use domain::order::Order;
+use domain::outcome::SeatRuns;
 use domain::policy::RefundTier;
 use domain::rejection::{Phase, Rejection};
+use domain::sale::HoldNow;
 use domain::till::{Method, Purpose};
 use domain::vault::Envelope;
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::prices::price_message;
 use onsale_engine::privacy::Decryptor;
 use post::IssueReason;
+
+use super::slow_payment::SlowPayment;
 
 #[derive(Clone, Default)]
 pub struct Facts {
@@ -32,6 +36,7 @@ pub struct Facts {
     pub tickets: Vec<TicketFacts>,
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
+    pub is_bank_transfer: bool,
 }
 
 #[derive(Clone, Default)]
@@ -46,6 +51,7 @@ pub enum Occasion {
     /// A refund before log level 3, which did not record where the money went.
     Refund(i64),
     Reversal(Reversal, EventStatus),
+    SlowPayment(Box<SlowPayment>),
     Moved,
     Cancelled,
     Reminder {
@@ -147,6 +153,13 @@ impl Facts {
     pub fn of(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
         let order = || sale.order(sale.nth_order(entry.subject)?);
         let status = sale.desk().fate;
+        let slow = sale.slow_payment_of(entry);
+        let hold = match slow.map(|payment| sale.hold_now(payment.hold)) {
+            Some(HoldNow::Held(hold)) => Some(hold),
+            // The buyer has paid in the meantime, perhaps in another way.
+            Some(HoldNow::Ordered(_)) => return None,
+            _ => None,
+        };
         let (occasion, place) = match entry.what {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
             OutboxTopic::Reissued => (Occasion::Reissued, None),
@@ -167,6 +180,11 @@ impl Facts {
             OutboxTopic::Reversed { .. } => (Occasion::Reversal(reversal?, status), None),
             OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
                 (Occasion::Cancelled, None)
+            }
+            OutboxTopic::SlowPayment { stage, .. } => {
+                let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
+                let payment = SlowPayment::of(slow?, stage, held_until_ms);
+                (Occasion::SlowPayment(Box::new(payment)), None)
             }
             _ if status == EventStatus::Cancelled => return None,
             OutboxTopic::HolderNamed { place } => {
@@ -203,7 +221,10 @@ impl Facts {
                 .and_then(|schedule| schedule.starts_at_ms),
             ..Facts::default()
         };
-        if entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
+        if let Some(hold) = &hold {
+            facts.own_starts_ms = own_starts_of(sale, &hold.seats);
+        }
+        if slow.is_none() && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
         Some(facts)
@@ -233,28 +254,7 @@ impl Facts {
             .filter_map(|one| Some((one.ticket.place.section, one.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
-            // Only the first leg of a trip has a start of its own.
-            let first_legs = sale
-                .inventory()
-                .line
-                .as_ref()
-                .map(|_| sale.heads(&order.seats));
-            let sections = first_legs
-                .as_ref()
-                .unwrap_or(&order.seats)
-                .as_slice()
-                .iter()
-                .map(|run| run.section);
-            let start = |section| {
-                Some((
-                    section,
-                    own_start_ms(sale, section, &entry_periods(sale, section, None))?,
-                ))
-            };
-            self.own_starts_ms = BTreeSet::from_iter(sections)
-                .into_iter()
-                .filter_map(start)
-                .collect();
+            self.own_starts_ms = own_starts_of(sale, &order.seats);
         }
         let slots = &sale.policy().inventory.slots;
         self.has_slots = self
@@ -290,6 +290,9 @@ impl Facts {
         });
         self.group = sale.gathering(order.id).map(|gathering| gathering.stage);
         self.is_rotating_only = sale.is_rotating_only(order.id);
+        self.is_bank_transfer = sale
+            .payment(order.id)
+            .is_some_and(|it| it.transfer().is_some());
         self.tickets = tickets;
         Some(())
     }
@@ -370,6 +373,19 @@ fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64
             && (rule.types.is_empty() || rule.types.iter().any(is_named))
     });
     rules.map(|rule| (rule.from_ms, rule.until_ms)).collect()
+}
+
+/// Returns the start times of seats that have no tickets.
+fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
+    // Only the first leg of a trip has a start of its own.
+    let first_legs = sale.inventory().line.as_ref().map(|_| sale.heads(seats));
+    let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
+    let start = |section| {
+        let periods = entry_periods(sale, section, None);
+        Some((section, own_start_ms(sale, section, &periods)?))
+    };
+    let sections = BTreeSet::from_iter(runs.iter().map(|run| run.section));
+    sections.into_iter().filter_map(start).collect()
 }
 
 fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {

@@ -223,6 +223,14 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
             "on its way",
         ),
         (
+            "refund-transfer",
+            Facts {
+                is_bank_transfer: true,
+                ..reversal(1, |it| it.to_provider = 4_500)
+            },
+            "by bank transfer",
+        ),
+        (
             "refund-disputed",
             reversal(0, |it| (it.to_provider, it.on_hold) = (4_500, 4_500)),
             "on hold",
@@ -358,6 +366,58 @@ fn email_samples_say_what_happened_and_when() {
                 [facts.occasion.has_codes(); 2],
                 "{name}"
             );
+        }
+    }
+}
+
+#[test]
+fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
+    use domain::after_sale::SlowStage::*;
+    let account = domain::policy::BankAccount {
+        holder: "Riverside <Company>".into(),
+        iban: "DE89370400440532013000".into(),
+        bic: String::new(),
+        bank_name: "Uferbank".into(),
+    };
+    let (head, week_ms) = (head(), Some(NOW_MS + 7 * DAY_MS));
+    for (name, stage, until_ms, words) in [
+        ("transfer", Started, week_ms, "Please transfer 94.00 EUR"),
+        ("transfer-reminder", Reminder, week_ms, "6 Feb"),
+        ("transfer-underpaid", Underpaid, week_ms, "remaining 94.00"),
+        ("transfer-lapsed", Lapsed, week_ms, "do not transfer"),
+        ("transfer-cancelled", Cancelled, week_ms, "do not pay"),
+        ("debit", Started, week_ms, "being processed"),
+        ("debit-failed", Failed, week_ms, "pay another way by"),
+        ("debit-failed-late", Failed, None, "no longer reserved"),
+        ("debit-lapsed", Lapsed, week_ms, "has ended before"),
+    ] {
+        let is_transfer = name.starts_with("transfer");
+        let payment = slow_payment::SlowPayment {
+            stage,
+            order: ORDER,
+            due: domain::Money::new("EUR", 9_400),
+            until_ms,
+            transfer: is_transfer.then(|| (account.clone(), "RF18539007547034".into())),
+        };
+        let facts = Facts {
+            occasion: Occasion::SlowPayment(Box::new(payment)),
+            ..Facts::default()
+        };
+        let is_expected = is_transfer && !matches!(stage, Lapsed | Cancelled);
+        for tag in ["en", "zh-CN"] {
+            let email = write(&facts, &head, &ada(tag), Format::Email).email();
+            let sms = write(&facts, &head, &ada(tag), Format::Sms).sms();
+            if let Some(directory) = std::env::var_os("EMAIL_SAMPLES") {
+                save(&Path::new(&directory).join(tag).join(name), &email, &sms);
+            }
+            for text in [&email.text, &email.html, &sms] {
+                assert!(tag != "en" || text.contains(words), "{name}: {text}");
+                for detail in ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"] {
+                    assert_eq!(text.contains(detail), is_expected, "{name}: {text}");
+                }
+                assert!(text.contains("shop.example/o/") && !text.contains("BIC"));
+            }
+            assert!(email.attachments.is_empty() && !email.html.contains("<Company>"));
         }
     }
 }

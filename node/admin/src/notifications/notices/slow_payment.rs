@@ -1,0 +1,88 @@
+//! The notices about a bank transfer or a pending debit, which has no order yet.
+
+use domain::after_sale::SlowStage;
+use domain::ids::OrderId;
+use domain::policy::BankAccount;
+use domain::{Money, Payment};
+use onsale_api::ledger::shown;
+use post::About;
+
+use super::Writer;
+
+#[derive(Clone)]
+pub struct SlowPayment {
+    pub stage: SlowStage,
+    pub order: OrderId,
+    /// What is still to be paid.
+    pub due: Money,
+    /// `None` if the seats are no longer kept.
+    pub until_ms: Option<u64>,
+    /// The account and the reference.
+    pub transfer: Option<(BankAccount, String)>,
+}
+
+impl SlowPayment {
+    pub fn of(payment: &Payment, stage: SlowStage, held_until_ms: Option<u64>) -> SlowPayment {
+        let (mut due, transfer) = (payment.money, payment.transfer());
+        due.amount -= transfer.map_or(0, |_| payment.received());
+        SlowPayment {
+            stage,
+            order: payment.order,
+            due,
+            until_ms: if stage == SlowStage::Failed {
+                held_until_ms
+            } else {
+                Some(payment.slow_deadline_ms())
+            },
+            transfer: transfer.map(|it| ((*it.account).clone(), it.reference.clone())),
+        }
+    }
+}
+
+impl Writer<'_> {
+    pub(super) fn slow_payment(&self, payment: &SlowPayment) -> About {
+        use SlowStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
+        let (occasion, transfer) = match (payment.stage, &payment.transfer) {
+            (Cancelled, _) => ("cancelled_unpaid", None),
+            (Started, Some(transfer)) => ("transfer", Some(transfer)),
+            (Reminder, Some(transfer)) => ("transfer_reminder", Some(transfer)),
+            (Underpaid, Some(transfer)) => ("transfer_underpaid", Some(transfer)),
+            (Lapsed | Failed, Some(_)) => ("transfer_lapsed", None),
+            (Started | Reminder | Underpaid, None) => ("debit", None),
+            (Lapsed, None) => ("debit_lapsed", None),
+            (Failed, None) if payment.until_ms.is_some() => ("debit_failed", None),
+            (Failed, None) => ("debit_failed_late", None),
+        };
+        let amount = shown(payment.due.amount, payment.due.currency());
+        let rows = transfer.into_iter().flat_map(|(account, reference)| {
+            [
+                ("bank.amount", amount.clone()),
+                ("bank.reference", in_fours(reference)),
+                ("bank.holder", account.holder.clone()),
+                if account.iban.starts_with(char::is_alphabetic) {
+                    ("bank.iban", in_fours(&account.iban))
+                } else {
+                    ("bank.number", account.iban.clone())
+                },
+                ("bank.bic", account.bic.clone()),
+                ("bank.name", account.bank_name.clone()),
+            ]
+        });
+        let bank_details = rows
+            .filter(|(_, value)| !value.is_empty())
+            .map(|(key, value)| (self.language.text(key).to_owned(), value))
+            .collect();
+        let until = payment.until_ms.map(|at_ms| self.time(at_ms));
+        About::SlowPayment {
+            occasion,
+            amount,
+            until: until.unwrap_or_default(),
+            bank_details,
+        }
+    }
+}
+
+fn in_fours(text: &str) -> String {
+    let characters = Vec::from_iter(text.chars());
+    Vec::from_iter(characters.chunks(4).map(String::from_iter)).join(" ")
+}
