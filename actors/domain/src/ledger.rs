@@ -241,16 +241,33 @@ impl Ledger {
             );
             leg(Account::RefundsDue { provider }, 0, charge.owed());
             if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
-                leg(Account::Unmatched { provider }, 0, charge.money.amount);
+                leg(Account::Unmatched { provider }, 0, charge.unmatched());
+            } else if charge.advance() != 0 {
+                // What no refund can ever offset was paid twice, and is the organiser's loss.
+                let left = if charge.lot == ChargeDisposition::Pays {
+                    payment.left()
+                } else {
+                    0
+                };
+                let usable = charge.advance().min(left.saturating_add(charge.owed()));
+                leg(Account::RefundsDue { provider }, usable, 0);
+                leg(Account::Organiser, charge.advance(), usable);
+            }
+            // A bank transfer goes back from the account that received it.
+            if let manual @ 1.. = charge.refunded_manually()
+                && !payment.taker(charge).is(Payment::BANK_TRANSFER)
+            {
+                leg(Account::Provider { provider }, manual, 0);
+                leg(Account::Bank, 0, manual);
             }
             if let Some(dispute) = charge.dispute() {
                 leg(Account::Provider { provider }, 0, dispute.fee);
                 leg(Account::ProviderCost, dispute.fee, 0);
                 if dispute.stage != DisputeStage::Won {
-                    leg(Account::Provider { provider }, 0, dispute.amount);
+                    leg(Account::Provider { provider }, 0, charge.disputed());
                 }
                 if dispute.stage == DisputeStage::Open {
-                    leg(Account::Disputed { provider }, dispute.amount, 0);
+                    leg(Account::Disputed { provider }, charge.disputed(), 0);
                 }
             }
         }

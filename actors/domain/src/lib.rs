@@ -91,13 +91,15 @@ mod violation;
 pub mod waiting_room;
 mod warm;
 
+pub use command::PaymentNote;
 #[doc(hidden)]
 pub use compat::*;
 pub use image::{Earned, Earnings, SaleImage};
+pub use orders::{BankTransfer, PaymentDetails, Wait, mod_97};
 pub use orders::{
     Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, FeedState,
-    Forfeit, Lapsed, Money, OrderMark, OrderUpdates, Payment, PriceList, PricesState, Refund,
-    Stage,
+    Forfeit, Lapsed, Money, OrderMark, OrderUpdates, Outside, OutsideKind, OutsideRefund, Payment,
+    PriceList, PricesState, Refund, RefundStop, Stage,
 };
 pub use sale::Sale;
 pub use seating::{Availability, Purpose, SectionPlanes};

@@ -13,9 +13,10 @@ mod shared_uses;
 pub use deal::Deal;
 pub(crate) use feed::Feed;
 pub use feed::{FeedState, OrderMark, OrderUpdates};
+pub use payments::{BankTransfer, PaymentDetails, Wait, mod_97};
 pub use payments::{
     Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, Lapsed, Money,
-    Payment, Refund, Stage,
+    Outside, OutsideKind, OutsideRefund, Payment, Refund, RefundStop, Stage,
 };
 pub(crate) use payments::{Payments, Verdict};
 pub use price_list::PriceList;

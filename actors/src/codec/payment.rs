@@ -7,8 +7,8 @@ use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::sale::Priced;
 use domain::season::{PURCHASE, Season, Standing};
-use domain::{Charge, ChargeDisposition, Sale, Stage};
-use proto::channel::v1::{Payment, PaymentState};
+use domain::{Charge, Sale, Stage};
+use proto::channel::v1::{BankTransfer, Payment, PaymentState};
 
 /// A page closes so long before its hold ends, or a quarter of the hold's life if that is less: who pays in the last
 /// moment still gets the places.
@@ -43,6 +43,7 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         order_id: bytes(payment.order.0),
         hold_id: bytes(payment.hold.0),
         state: match payment.stage {
+            Stage::Awaiting if payment.is_processing() => PaymentState::Processing,
             Stage::Awaiting => PaymentState::Awaiting,
             Stage::Paid if payment.is_for_season() => of_season(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
@@ -55,14 +56,33 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         currency: payment.money.currency().to_owned(),
         amount: payment.money.amount,
         url: String::new(),
+        statement_descriptor: sale.policy().statement_descriptor.clone(),
+        ticket_count: hold.map_or(0, |hold| sale.counted_tickets(&hold.seats)),
         started_at_ms: payment.asked_at_ms,
-        pay_until_ms: deal_ends_ms
-            .map_or_else(|| hold.map_or(0, pay_until_ms), |end_ms| end_ms - MARGIN_MS),
+        pay_until_ms: match deal_ends_ms {
+            Some(end_ms) => end_ms - MARGIN_MS,
+            None if payment.is_processing() => payment.slow_deadline_ms(),
+            None => hold.map_or(0, pay_until_ms),
+        },
+        refusal: match payment.stage {
+            Stage::Paid => String::new(),
+            _ => payment.refusal().to_owned(),
+        },
+        allows_slow_methods: payment.allows_slow(),
+        was_processing: payment.was_processing(),
+        transfer: payment.transfer().map(|transfer| {
+            Box::new(BankTransfer {
+                account_holder: transfer.account.holder.clone(),
+                iban: transfer.account.iban.clone(),
+                bic: transfer.account.bic.clone(),
+                bank_name: transfer.account.bank_name.clone(),
+                reference: transfer.reference.clone(),
+                received: payment.received(),
+            })
+        }),
         refund_due: sum(Charge::owed),
         refunded: sum(Charge::refunded),
-        unmatched: sum(|charge| {
-            charge.money.amount * i64::from(charge.lot == ChargeDisposition::Unmatched)
-        }),
+        unmatched: sum(Charge::unmatched),
     })
 }
 

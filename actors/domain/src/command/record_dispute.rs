@@ -9,7 +9,7 @@ use crate::after_sale::{OutboxTopic, ReversalReason, Source};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
-use crate::orders::{ChargeDisposition, ChargeName, Dispute, DisputeStage};
+use crate::orders::{Charge, ChargeDisposition, ChargeName, Dispute, DisputeStage};
 use crate::price::sum;
 use crate::sale::{Rest, Sale};
 
@@ -33,8 +33,7 @@ impl Sale {
             .bill(order)
             .is_some_and(|bill| bill.payment == name.reference);
         let is_reversed = self.level >= 3 && dispute.stage == DisputeStage::Lost && is_the_orders;
-        let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
-        let family: Vec<OrderId> = [&order].into_iter().chain(heirs).copied().collect();
+        let family = self.paid_by(order);
         let funded = family.iter().filter_map(|paid| {
             let fund = self
                 .funds(*paid)
@@ -93,7 +92,8 @@ impl Sale {
             }
         }
         if is_reversed && pays {
-            let excess = dispute.amount.saturating_sub(owed).saturating_sub(claimed);
+            let taken = self.charge_at(order, place).map_or(0, Charge::disputed);
+            let excess = taken.saturating_sub(owed).saturating_sub(claimed);
             self.lose_other_money(order, &family, excess);
         }
         if dispute.stage == DisputeStage::Lost {
@@ -101,9 +101,7 @@ impl Sale {
         }
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
-        if is_reversed
-            && let Some(charge) = self.payment(order).and_then(|it| it.charges.get(place))
-        {
+        if is_reversed && let Some(charge) = self.charge_at(order, place) {
             // The other events of a season ticket correct their own refunds.
             let elsewhere = self
                 .season(order)
@@ -111,10 +109,11 @@ impl Sale {
             let change = charge.owed().saturating_sub(owed);
             self.correct_returned(&family, change.saturating_add(elsewhere));
         }
+        self.assign_advance(order, place, changes)?;
         seats
     }
 
-    fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
+    pub(super) fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
         let premium = self.recorded_money(order).and_then(|money| money.premium);
         premium.is_some_and(|premium| premium.fund.source == Source::Payment { order: payment })
     }
@@ -155,6 +154,13 @@ impl Sale {
                 case.returned = case.returned.saturating_add(part);
                 change = change.saturating_sub(part);
             });
+            // The other events of a season ticket count their whole shares as disputed.
+            if change > 0 && self.season(order).is_some() {
+                let rest = core::mem::take(&mut change);
+                self.change_case(order, |case| {
+                    case.returned = case.returned.saturating_add(rest)
+                });
+            }
         }
     }
 }

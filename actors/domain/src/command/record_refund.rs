@@ -1,6 +1,7 @@
 //! `RecordRefund`: a payment provider says how a refund went. One that failed is owed again.
 
 use crate::after_sale::OutboxTopic;
+use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::ChargeName;
@@ -15,8 +16,11 @@ impl Sale {
         name: &ChargeName,
         number: u16,
         is_done: bool,
+        changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let is_lost = self.orders.payments_mut()?.charge(order, name)?.1.is_lost();
+        let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
+        let is_lost = charge.is_lost();
+        let is_failure = !is_done && charge.refunds().any(|it| it.number == number);
 
         self.changing = true;
         let now_ms = self.now_ms;
@@ -29,10 +33,18 @@ impl Sale {
             self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Refund, order);
+        let mut seats = SeatRuns::default();
+        if is_lost && !is_done && self.level >= 3 {
+            self.change_charge(order, place, |charge| charge.forget_part(number));
+        }
         if is_news? {
+            if is_failure && self.level >= 3 {
+                self.change_charge(order, place, |charge| charge.count_failure(number, now_ms));
+            }
+            seats = self.assign_advance(order, place, changes)?;
             self.note_change(order);
             self.tell(order, OutboxTopic::PaymentChanged);
         }
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done(0, seats))
     }
 }

@@ -14,8 +14,9 @@ impl Sale {
         reference: &PaymentReference,
     ) -> Result<Done, Rejection> {
         self.changing = true;
+        let now_ms = self.now_ms;
         let refunded = self.with_cash(order, |orders| {
-            orders.payments_mut()?.refund(order, reference)
+            orders.payments_mut()?.refund(order, reference, now_ms)
         });
         self.post(Cause::Stray, order);
         refunded?;

@@ -147,7 +147,10 @@ impl Sale {
         self.funds(order).iter().any(|fund| {
             // A lost dispute cancels a season ticket only when the round under way has ended.
             let is_season = matches!(fund.source, Source::Season { .. });
-            self.has_open_dispute(fund.source) || is_season && self.is_lost(fund.source)
+            self.has_open_dispute(fund.source)
+                || is_season
+                    && (self.is_lost(fund.source)
+                        || self.season(order).is_some_and(|it| it.is_refunded()))
         })
     }
 

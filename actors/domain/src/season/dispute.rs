@@ -15,6 +15,8 @@ pub enum DisputeStatus {
     Undisputed,
     Open,
     Won,
+    /// All of the payment went back outside Onsale. The events hear this before the cancellation, which is no chargeback.
+    Refunded,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,10 +28,14 @@ pub struct SeasonDispute {
     pub on_hold_for_others: i64,
 }
 
-stored!(DisputeStatus: 1 Undisputed, 2 Open, 3 Won);
+stored!(DisputeStatus: 1 Undisputed, 2 Open, 3 Won, 4 Refunded);
 stored!(SeasonDispute: status announced on_hold_for_others);
 
 impl Season {
+    pub(crate) fn is_refunded(&self) -> bool {
+        self.dispute.status == DisputeStatus::Refunded
+    }
+
     pub(crate) fn is_disputed(&self) -> bool {
         self.dispute.status == DisputeStatus::Open
     }
@@ -38,7 +44,8 @@ impl Season {
 impl Sale {
     /// Records in the first event that the others have to hear of a dispute.
     pub(crate) fn dispute_season(&mut self, order: OrderId, stage: DisputeStage) {
-        let is_paid_here = |season: &&Season| self.level >= 3 && !season.kept.is_empty();
+        let is_paid_here =
+            |season: &&Season| self.level >= 3 && !season.kept.is_empty() && !season.is_refunded();
         if let Some(mut season) = self.season(order).filter(is_paid_here).cloned() {
             season.dispute.status = match stage {
                 DisputeStage::Open => DisputeStatus::Open,

@@ -87,12 +87,13 @@ impl Sale {
             DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
             SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
             SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
-            NoteReversal { .. } => Ok(()),
+            NotePayment { .. } | NoteReversal { .. } => Ok(()),
             // Their quotes need the same checks, so they make them themselves.
             RefundAtCounter { .. } | Rebook { .. } => Ok(()),
             ExchangeAtCounter { ask } => self.check_unclaimed(ask.new_order),
             RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
-            PayOut { .. } => Ok(()),
+            PayOut { .. } | RecordOutsideRefund { .. } | RecordManualRefund { .. } => Ok(()),
+            StopRefund { .. } | DelayRefund { .. } | RetryRefund { .. } => Ok(()),
             SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
             DescribeVisitor { .. } | EndTurn { .. } | DropCheckouts { .. } => Ok(()),
             SellAtCounter { hold, order, .. } => {

@@ -154,10 +154,10 @@ impl Sale {
         amount
     }
 
-    /// Returns whether a lost dispute has taken the payment of a season ticket that this sale decides.
+    /// Returns whether a lost dispute or an outside refund has taken the payment of a season ticket that this sale decides.
     pub(crate) fn is_charged_back(&self, order: OrderId, season: &Season) -> bool {
         let paying = self.payment(order).and_then(Payment::paying);
-        !season.kept.is_empty() && paying.is_some_and(Charge::is_lost)
+        !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
     }
 
     /// Cancels such a season ticket, once no other round is under way. Returns the seats that are free here.

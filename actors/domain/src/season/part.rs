@@ -122,7 +122,9 @@ impl Sale {
             let leaving = self.check_leaving(order, &[], Rest::AsItIs).ok();
             // Only a payment that is gone cancels a part without a pin.
             let is_asked = self.season(order).is_some_and(Season::is_pinned);
-            let reason = if is_asked && !self.is_charged_back(order, season) {
+            let reason = if season.is_refunded() {
+                ReversalReason::Imposed
+            } else if is_asked && !self.is_charged_back(order, season) {
                 ReversalReason::Requested
             } else {
                 ReversalReason::Dispute

@@ -101,7 +101,12 @@ impl Sale {
             });
         }
         let aim = match season.stage {
-            Stage::AtRest => {
+            Stage::Decided
+                if !season.is_refunded() || season.dispute.announced == season.dispute.status =>
+            {
+                Aim::Record(Service::FinishSeason { order, round })
+            }
+            Stage::AtRest | Stage::Decided => {
                 let note = Service::NoteDispute {
                     order,
                     first: home,
@@ -122,7 +127,6 @@ impl Sale {
                 let due_ms = since_ms.saturating_add(DECIDE_WITHIN_MS);
                 Aim::Decide { round, due_ms }
             }
-            Stage::Decided => Aim::Record(Service::FinishSeason { order, round }),
         };
         let ask = |event: &SaleId| (*event, self.round_command(order, season, *event));
         Some(SeasonStep {

@@ -253,6 +253,45 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice() {
     }
 }
 
+fn outside(amount: i64) -> Service {
+    let refund = domain::OutsideRefund {
+        reference: amount.to_string(),
+        amount,
+        kind: domain::OutsideKind::Refund,
+        has_failed: false,
+    };
+    Service::RecordOutsideRefund {
+        order: ORDER,
+        charge: name(),
+        refund,
+    }
+}
+
+#[test]
+fn full_outside_refund_ends_every_part_as_a_refund() {
+    for crashes in (0..COMMANDS).flat_map(crashes_at) {
+        let mut league = paid_at_level_3();
+        league.plan(&crashes);
+        league.must(0, outside(TOTAL));
+        assert_eq!(league.refunds(), [0; 0]);
+        assert_eq!(league.orders(), [Some(Cancelled); EVENTS]);
+        assert_eq!(league.sales[1].reversals(ORDER)[0].to_provider, PRICES[1]);
+    }
+}
+
+#[test]
+fn partial_outside_refunds_come_off_a_later_cancellation() {
+    for amount in [500, 2_500] {
+        let mut league = paid_at_level_3();
+        league.must(0, outside(100));
+        league.must(0, outside(amount));
+        league.finish();
+        assert_eq!(league.orders(), [Some(Paid); EVENTS]);
+        league.must(0, CANCEL);
+        assert_eq!(league.refunds(), [TOTAL - 100 - amount]);
+    }
+}
+
 #[test]
 fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
     for at in 0..COMMANDS {

@@ -2,6 +2,7 @@
 
 mod debts;
 mod invoices;
+mod outside;
 mod till;
 mod walk;
 

@@ -1,5 +1,11 @@
 //! The history of a charge: full or partial refunds, and a dispute.
 
+mod outside;
+mod stops;
+
+pub use outside::{Outside, OutsideKind, OutsideRefund};
+pub use stops::RefundStop;
+
 use super::{Charge, ChargeDisposition, ChargeName, Payment, Payments, Stage};
 use crate::bugs::{Bug, planted};
 use crate::ids::OrderId;
@@ -13,6 +19,10 @@ pub struct ChargeHistory {
     pub dispute: Option<Dispute>,
     /// A lost dispute has replaced the refunds below this number that were not done. News that one went through still counts.
     pub replaced: u16,
+    pub outside: Option<Box<Outside>>,
+    pub stops: Vec<RefundStop>,
+    /// The refunds that the provider has reported as failed since log level 3.
+    pub failures: u16,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +50,7 @@ pub enum DisputeStage {
     Lost,
 }
 
-stored!(ChargeHistory: parts dispute replaced);
+stored!(ChargeHistory: parts dispute replaced; added 1: outside stops failures);
 stored!(Refund: number amount is_done numbered_ms);
 stored!(Dispute: stage amount fee);
 stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
@@ -66,8 +76,13 @@ impl Charge {
             .parts()
             .iter()
             .copied()
-            .chain(whole.filter(|_| !self.is_lost()));
+            .chain(whole.filter(|_| !self.is_itemised()));
         all.filter(|refund| !self.is_replaced(refund))
+    }
+
+    /// Returns whether `parts` lists all refunds, even if the whole charge goes back.
+    fn is_itemised(&self) -> bool {
+        self.is_lost() || !self.outside().withdrawn.is_empty()
     }
 
     fn is_replaced(&self, refund: &Refund) -> bool {
@@ -80,21 +95,28 @@ impl Charge {
 
     /// Replaces all that is owed by one refund of so much, or of what a lost dispute has left if that is less.
     fn owe_instead(&mut self, amount: i64, at_ms: u64) {
-        let taken = self.dispute().map_or(0, |dispute| dispute.amount);
+        let taken = self.disputed();
         let left = self
             .money
             .amount
             .saturating_sub(taken)
-            .saturating_sub(self.refunded());
+            .saturating_sub(self.settled());
         self.later.get_or_insert_default().replaced = self.failed;
         self.owe_part(amount.min(left), at_ms);
     }
 
+    /// Returns what the buyer has got back in any way except a dispute.
     pub fn refunded(&self) -> i64 {
+        self.settled().saturating_add(self.advance())
+    }
+
+    /// Returns the refunds that were owed and are paid.
+    fn settled(&self) -> i64 {
         sum(self
             .refunds()
             .filter(|refund| refund.is_done)
             .map(|refund| refund.amount))
+        .saturating_add(self.settled_otherwise())
     }
 
     pub fn owed(&self) -> i64 {
@@ -107,7 +129,7 @@ impl Charge {
     /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
     pub(crate) fn due(&self) -> impl Iterator<Item = Refund> {
         self.refunds()
-            .filter(|refund| !refund.is_done && !self.is_disputed())
+            .filter(|refund| !refund.is_done && !self.is_disputed() && !self.is_stopped(refund))
     }
 
     pub fn dispute(&self) -> Option<Dispute> {
@@ -139,6 +161,13 @@ impl Charge {
 }
 
 impl Payment {
+    /// Returns whether a refund waits for staff.
+    pub fn has_stopped_refund(&self) -> bool {
+        self.charges
+            .iter()
+            .any(|charge| charge.stopped().next().is_some())
+    }
+
     /// Returns the charge that paid for the order.
     pub fn paying(&self) -> Option<&Charge> {
         self.charges
@@ -154,6 +183,7 @@ impl Payment {
                 .money
                 .amount
                 .wrapping_sub(sum(charge.parts().iter().map(|part| part.amount)))
+                .wrapping_sub(charge.settled_otherwise())
         })
     }
 }
@@ -168,6 +198,7 @@ impl Payments {
             else {
                 return;
             };
+            let amount = charge.offset(amount);
             if is_over && amount == charge.money.amount && charge.parts().is_empty() {
                 payment.stage = Stage::Over;
                 charge.lot = if planted(Bug::RefundForgotten) {
@@ -191,10 +222,26 @@ impl Payments {
         }
     }
 
-    fn set_charge(&mut self, order: OrderId, place: usize, set: impl FnOnce(&mut Charge)) {
+    pub(crate) fn set_charge(
+        &mut self,
+        order: OrderId,
+        place: usize,
+        set: impl FnOnce(&mut Charge),
+    ) {
         self.change(order, |payment| {
             if let Some(charge) = payment.charges.get_mut(place) {
                 set(charge);
+                let goes_back = matches!(
+                    charge.lot,
+                    ChargeDisposition::Owed | ChargeDisposition::Refunded
+                );
+                if goes_back && !charge.outside().withdrawn.is_empty() {
+                    charge.lot = if charge.owed() > 0 {
+                        ChargeDisposition::Owed
+                    } else {
+                        ChargeDisposition::Refunded
+                    };
+                }
             }
         });
     }
@@ -221,12 +268,29 @@ impl Payments {
         at_ms: u64,
     ) -> Result<bool, Rejection> {
         let (place, charge) = self.charge(order, name)?;
+        if let Some(known) = charge
+            .outside()
+            .withdrawn
+            .iter()
+            .find(|it| it.number == number)
+        {
+            let is_news = known.amount > 0 && known.is_done != is_done;
+            self.set_charge(order, place, |charge| {
+                let mut all = charge.outside_mut().withdrawn.iter_mut();
+                if let Some(known) = all.find(|it| it.number == number && it.amount > 0) {
+                    // A failure is final, whatever news comes after it.
+                    (known.is_done, known.amount) =
+                        (is_done, if is_done { known.amount } else { 0 });
+                }
+            });
+            return Ok(is_news);
+        }
         let part = charge.parts().iter().find(|part| part.number == number);
         let was_done = match (charge.lot, part) {
             (_, Some(part)) if charge.is_replaced(part) && !is_done => return Ok(false),
             (_, Some(part)) => part.is_done,
             (ChargeDisposition::Owed | ChargeDisposition::Refunded, None)
-                if charge.failed == number && !charge.is_lost() =>
+                if charge.failed == number && !charge.is_itemised() =>
             {
                 charge.lot == ChargeDisposition::Refunded
             }
@@ -251,10 +315,12 @@ impl Payments {
                 }
             }
             charge.failed = charge.failed.saturating_add((!is_done).into());
-            let lost = charge.dispute().filter(|_| charge.is_lost());
-            if lost.is_some_and(|lost| {
-                sum([lost.amount, charge.refunded(), charge.owed()]) > charge.money.amount
-            }) && charge.owed() > 0
+            if is_done {
+                charge.take_stop(number);
+            }
+            if charge.is_lost()
+                && sum([charge.disputed(), charge.settled(), charge.owed()]) > charge.money.amount
+                && charge.owed() > 0
             {
                 charge.owe_instead(charge.owed(), at_ms);
             }
@@ -273,17 +339,16 @@ impl Payments {
     ) {
         self.set_charge(order, place, |charge| {
             let (parts, owed) = (charge.refunds().collect(), charge.owed());
-            let later = charge.later.get_or_insert_default();
-            later.dispute = Some(dispute);
+            charge.set_dispute(dispute);
             if dispute.stage == DisputeStage::Lost {
-                later.parts = parts;
+                charge.later.get_or_insert_default().parts = parts;
                 charge.failed = charge.failed.saturating_add(1);
                 let claim = if charge.lot == ChargeDisposition::Unmatched {
                     charge.money.amount
                 } else {
                     owed.saturating_add(funded)
                 };
-                charge.owe_instead(claim.saturating_sub(dispute.amount), at_ms);
+                charge.owe_instead(claim.saturating_sub(charge.disputed()), at_ms);
             }
         });
     }
@@ -293,6 +358,7 @@ impl Payments {
         &mut self,
         order: OrderId,
         reference: &PaymentReference,
+        at_ms: u64,
     ) -> Result<(), Rejection> {
         let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
         let named = |charge: &Charge| charge.reference == *reference;
@@ -300,7 +366,10 @@ impl Payments {
             |charge: &Charge| named(charge) && charge.lot == ChargeDisposition::Unmatched;
         match payment.charges.iter().position(is_meant) {
             Some(place) => {
-                self.set_charge(order, place, |charge| charge.lot = ChargeDisposition::Owed);
+                self.set_charge(order, place, |charge| {
+                    charge.lot = ChargeDisposition::Owed;
+                    charge.offset_owed(true, at_ms);
+                });
                 Ok(())
             }
             None => match payment.charges.iter().find(|charge| named(charge)) {

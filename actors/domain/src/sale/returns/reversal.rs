@@ -40,6 +40,18 @@ impl Reversing {
         left
     }
 
+    /// Works like `repay_as_goodwill` with the money of one source.
+    pub(crate) fn repay_source_as_goodwill(&mut self, most: i64, source: Source) -> i64 {
+        let Some(at) = self.funds.iter().rposition(|fund| fund.source == source) else {
+            return most;
+        };
+        let later = self.funds.split_off(at.saturating_add(1));
+        let part = most.min(self.funds.last().map_or(0, |fund| fund.amount));
+        self.repay_as_goodwill(part);
+        self.funds.extend(later);
+        most.saturating_sub(part)
+    }
+
     pub(crate) fn repay_kept(&mut self, most: i64, is_meant: impl Fn(Source) -> bool) -> i64 {
         let money = &mut self.money;
         let mut meant = money
@@ -326,7 +338,10 @@ impl Sale {
             _ if self.is_lost(source) => &mut record.disputed,
             Source::Payment { .. } | Source::Season { .. } => {
                 if self.has_open_dispute(source) {
-                    record.on_hold = record.on_hold.saturating_add(amount);
+                    let paid = self.charge_of(source).map_or(0, Charge::advance);
+                    record.on_hold = record
+                        .on_hold
+                        .saturating_add(amount.saturating_sub(paid).max(0));
                 }
                 &mut record.to_provider
             }

@@ -1,0 +1,255 @@
+//! Money that left a charge without the sale asking for it, from log level 3 on.
+//!
+//! Such money is an *advance* to the buyer until it is *offset* against a refund, which the provider is then not asked for.
+
+use super::{Charge, ChargeDisposition, Dispute, DisputeStage, Refund};
+use crate::price::sum;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Outside {
+    /// Each with the log time at which it became known.
+    pub refunds: Vec<(u64, OutsideRefund)>,
+    /// What staff paid from other funds than the provider's, with its log time.
+    pub manual: Vec<(u64, OutsideRefund)>,
+    /// Refunds that are no longer asked for. One that the provider makes all the same is an advance.
+    pub withdrawn: Vec<Refund>,
+    pub offset: i64,
+    /// The part of the disputed amount that was counted as a refund first.
+    pub of_dispute: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OutsideRefund {
+    /// The provider's ID for it, or the reference that staff gave.
+    pub reference: String,
+    pub amount: i64,
+    pub kind: OutsideKind,
+    /// A failure is final. A pending refund counts as made, because the provider has set its money aside.
+    pub has_failed: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutsideKind {
+    Refund,
+    /// The provider took the money back. If the charge has a dispute, this is that dispute's money.
+    Reversal,
+    /// It is the money of a lost dispute if the amounts are equal, and otherwise a refund.
+    Unspecified,
+    /// Staff recorded it, and the provider has not reported it.
+    Recorded,
+}
+
+stored!(Outside: refunds manual withdrawn offset of_dispute);
+stored!(OutsideRefund: reference amount kind has_failed);
+stored!(OutsideKind: 1 Refund, 2 Reversal, 3 Unspecified, 4 Recorded);
+
+static NONE: Outside = Outside {
+    refunds: Vec::new(),
+    manual: Vec::new(),
+    withdrawn: Vec::new(),
+    offset: 0,
+    of_dispute: 0,
+};
+
+impl Outside {
+    fn made(&self) -> impl Iterator<Item = &OutsideRefund> {
+        self.refunds
+            .iter()
+            .map(|(_, it)| it)
+            .filter(|it| !it.has_failed)
+    }
+}
+
+impl Charge {
+    pub fn outside(&self) -> &Outside {
+        self.later
+            .as_ref()
+            .and_then(|it| it.outside.as_deref())
+            .unwrap_or(&NONE)
+    }
+
+    pub(super) fn outside_mut(&mut self) -> &mut Outside {
+        self.later
+            .get_or_insert_default()
+            .outside
+            .get_or_insert_default()
+    }
+
+    /// Returns the money that is reported both as a dispute and as a refund.
+    pub fn overlap(&self) -> i64 {
+        let Some(dispute) = self.dispute().filter(|it| it.stage != DisputeStage::Won) else {
+            return 0;
+        };
+        let same = self.outside().made().filter(|it| match it.kind {
+            OutsideKind::Reversal => true,
+            OutsideKind::Unspecified => self.is_lost() && it.amount == dispute.amount,
+            OutsideKind::Refund | OutsideKind::Recorded => false,
+        });
+        sum(same.map(|it| it.amount)).min(dispute.amount)
+    }
+
+    /// Returns the part of the outside refunds that the dispute has counted first.
+    fn counted_by_dispute(&self) -> i64 {
+        self.overlap().saturating_sub(self.outside().of_dispute)
+    }
+
+    /// Returns the disputed amount, less what is counted as a refund.
+    pub fn disputed(&self) -> i64 {
+        self.dispute()
+            .map_or(0, |it| it.amount.saturating_sub(self.outside().of_dispute))
+    }
+
+    pub(super) fn set_dispute(&mut self, dispute: Dispute) {
+        let counted = self.counted_by_dispute();
+        self.later.get_or_insert_default().dispute = Some(dispute);
+        if self.outside().refunds.is_empty() {
+            return;
+        }
+        let overlap = self.overlap();
+        let outside = self.outside_mut();
+        outside.of_dispute = overlap.saturating_sub(counted.max(0)).max(0);
+        if dispute.stage == DisputeStage::Won {
+            for (_, refund) in &mut outside.refunds {
+                refund.has_failed |= refund.kind == OutsideKind::Reversal;
+            }
+        }
+    }
+
+    pub(super) fn refunded_outside(&self) -> i64 {
+        let outside = self.outside();
+        let late = outside
+            .withdrawn
+            .iter()
+            .filter(|it| it.is_done)
+            .map(|it| it.amount);
+        sum(outside.made().map(|it| it.amount).chain(late))
+            .saturating_sub(self.counted_by_dispute())
+    }
+
+    /// Returns the part of `refunded` that did not go through the provider.
+    pub fn refunded_manually(&self) -> i64 {
+        sum(self.outside().manual.iter().map(|(_, it)| it.amount))
+    }
+
+    /// Returns the refunds that were settled without asking the provider.
+    pub(super) fn settled_otherwise(&self) -> i64 {
+        self.outside()
+            .offset
+            .saturating_add(self.refunded_manually())
+    }
+
+    /// Is negative only within a command, after a refund that was offset has failed.
+    pub(crate) fn advance(&self) -> i64 {
+        self.refunded_outside()
+            .saturating_sub(self.outside().offset)
+    }
+
+    /// Returns the money that fits no order and is still there.
+    pub fn unmatched(&self) -> i64 {
+        if self.lot != ChargeDisposition::Unmatched || self.is_lost() {
+            return 0;
+        }
+        self.money.amount.saturating_sub(self.advance())
+    }
+
+    /// Covers as much of a refund as possible by the advance, and returns the rest.
+    pub(super) fn offset(&mut self, amount: i64) -> i64 {
+        let covered = amount.min(self.advance());
+        if covered <= 0 {
+            return amount;
+        }
+        let outside = self.outside_mut();
+        outside.offset = outside.offset.saturating_add(covered);
+        amount.saturating_sub(covered)
+    }
+
+    /// Stops asking for a refund. Its number is never used again, so the amount under a number never changes.
+    pub(super) fn withdraw(&mut self, refund: Refund) {
+        self.failed = self.failed.max(refund.number.saturating_add(1));
+        self.take_stop(refund.number);
+        self.forget_part(refund.number);
+        self.outside_mut().withdrawn.push(refund);
+    }
+
+    /// Drops a part, so that outdated news of it does not count.
+    pub(crate) fn forget_part(&mut self, number: u16) {
+        self.later
+            .get_or_insert_default()
+            .parts
+            .retain(|it| it.number != number);
+    }
+
+    /// Keeps an outside refund, and returns whether that is news.
+    pub(crate) fn note_outside(&mut self, refund: &OutsideRefund, at_ms: u64) -> bool {
+        let is_recorded = |it: &OutsideRefund| it.kind == OutsideKind::Recorded;
+        let counted = self.counted_by_dispute();
+        let all = &mut self.outside_mut().refunds;
+        let named = all
+            .iter()
+            .position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
+        let confirmed = all.iter().position(|(_, it)| {
+            is_recorded(it)
+                && !is_recorded(refund)
+                && !refund.has_failed
+                && it.amount == refund.amount
+        });
+        let Some((_, known)) = named.or(confirmed).and_then(|at| all.get_mut(at)) else {
+            all.push((at_ms, refund.clone()));
+            return !refund.has_failed;
+        };
+        let before = known.clone();
+        if is_recorded(known) && !is_recorded(refund) {
+            known.clone_from(refund);
+        }
+        if refund.kind == OutsideKind::Reversal {
+            known.kind = refund.kind;
+        }
+        known.has_failed |= refund.has_failed;
+        let is_news = *known != before;
+        // It was counted as a refund before it turned out to be the money of an open dispute.
+        if self.is_disputed() && !refund.has_failed {
+            self.outside_mut().of_dispute = self.overlap().saturating_sub(counted);
+        }
+        is_news
+    }
+
+    /// Offsets the advance against the refunds that are owed.
+    ///
+    /// The provider may have accepted a refund without saying so yet. Unless `is_last_resort`, a refund is therefore only
+    /// replaced if it has stopped, no longer fits into the charge, or is exactly what was paid.
+    pub(crate) fn offset_owed(&mut self, is_last_resort: bool, at_ms: u64) {
+        let advance = self.advance();
+        if advance < 0 {
+            self.outside_mut().offset = self.refunded_outside();
+            let reason = "a refund that was made outside Onsale has failed or was undone";
+            let lost = if self.is_lost() { self.disputed() } else { 0 };
+            let left = self
+                .money
+                .amount
+                .saturating_sub(sum([lost, self.settled(), self.owed()]));
+            self.owe_stopped(advance.saturating_neg().min(left), reason, at_ms);
+        }
+        if self.lot == ChargeDisposition::Unmatched && advance >= self.money.amount {
+            self.lot = ChargeDisposition::Owed;
+        }
+        let room =
+            sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
+        let is_all = is_last_resort || advance == self.owed();
+        let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
+        owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));
+        for refund in owed.into_iter().rev() {
+            let is_meant = is_all
+                || self.is_stopped(&refund)
+                || refund.amount > room
+                || refund.amount == advance;
+            if is_meant && self.advance() > 0 {
+                // A refund that was refused for being too large can go ahead now.
+                let stop = self
+                    .take_stop(refund.number)
+                    .filter(|_| refund.amount <= room || self.refunded_manually() > 0);
+                let rest = self.offset(refund.amount);
+                self.replace(refund, rest, stop, at_ms);
+            }
+        }
+    }
+}

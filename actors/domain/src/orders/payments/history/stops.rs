@@ -1,0 +1,155 @@
+//! Refunds that the provider does not make, from log level 3 on. A stopped refund stays owed and waits for staff.
+
+use super::{Charge, ChargeDisposition, OutsideRefund, Refund};
+
+/// The failures of a charge's refunds at which no further attempt is made.
+const FAILURES_MAX: u16 = 3;
+/// A temporary refusal stops a refund once it has lasted this long.
+const DELAY_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1_000;
+
+/// The reason why a refund was not made.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RefundStop {
+    pub number: u16,
+    pub reason: String,
+    /// The provider's ID for the refused request, if it gave one.
+    pub request_id: String,
+    /// The log time of the first refusal.
+    pub at_ms: u64,
+    /// The refund is still being tried.
+    pub is_temporary: bool,
+}
+
+stored!(RefundStop: number reason request_id at_ms is_temporary);
+
+impl Charge {
+    fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
+        let stops = &self.later.as_ref()?.stops;
+        stops
+            .iter()
+            .find(|it| it.number == refund.number && !refund.is_done)
+    }
+
+    pub(super) fn is_stopped(&self, refund: &Refund) -> bool {
+        self.stop_of(refund).is_some_and(|it| !it.is_temporary)
+    }
+
+    /// Returns the owed refunds that the provider has refused, for now or for good.
+    pub fn refused(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
+        self.refunds()
+            .filter_map(|it| Some((it, self.stop_of(&it)?)))
+    }
+
+    /// Returns the owed refunds that are no longer tried.
+    pub fn stopped(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
+        self.refused().filter(|(_, stop)| !stop.is_temporary)
+    }
+
+    pub(super) fn take_stop(&mut self, number: u16) -> Option<RefundStop> {
+        let stops = &mut self.later.as_mut()?.stops;
+        let at = stops.iter().position(|it| it.number == number)?;
+        Some(stops.remove(at))
+    }
+
+    /// Does nothing unless the refund is owed and still being tried.
+    pub(crate) fn stop(&mut self, mut stop: RefundStop) {
+        if !self
+            .refunds()
+            .any(|it| it.number == stop.number && !it.is_done && !self.is_stopped(&it))
+        {
+            return;
+        }
+        if let Some(earlier) = self.take_stop(stop.number) {
+            stop.is_temporary &= stop.at_ms.saturating_sub(earlier.at_ms) < DELAY_MS_MAX;
+            stop.at_ms = earlier.at_ms;
+        }
+        self.later.get_or_insert_default().stops.push(stop);
+    }
+
+    /// Counts the failure of refund `number`, which has just been given the highest number.
+    pub(crate) fn count_failure(&mut self, number: u16, at_ms: u64) {
+        let known = self.take_stop(number);
+        let later = self.later.get_or_insert_default();
+        later.failures = later.failures.saturating_add(1);
+        let is_temporary = later.failures < FAILURES_MAX;
+        let last = self.refunds().map(|it| it.number).max();
+        if let Some(number) = last.filter(|_| !is_temporary || known.is_some()) {
+            let known = known.unwrap_or_else(|| RefundStop {
+                reason: "the provider reported that the refund failed".into(),
+                is_temporary: true,
+                ..RefundStop::default()
+            });
+            self.stop(RefundStop {
+                number,
+                at_ms,
+                is_temporary: is_temporary && known.is_temporary,
+                ..known
+            });
+        }
+    }
+
+    pub(super) fn owe_stopped(&mut self, amount: i64, reason: &str, at_ms: u64) {
+        let number = self.failed;
+        self.owe_part(amount, at_ms);
+        self.stop(RefundStop {
+            number,
+            reason: reason.into(),
+            at_ms,
+            ..RefundStop::default()
+        });
+    }
+
+    /// Owes `amount` under a new number instead of a refund.
+    pub(super) fn replace(
+        &mut self,
+        refund: Refund,
+        amount: i64,
+        stop: Option<RefundStop>,
+        at_ms: u64,
+    ) {
+        self.withdraw(refund);
+        let number = self.failed;
+        self.owe_part(amount, at_ms);
+        if let Some(stop) = stop {
+            self.stop(RefundStop { number, ..stop });
+        }
+    }
+
+    /// Tries the stopped refunds again. They get new numbers, because a provider repeats its answer to an old one.
+    pub(crate) fn retry(&mut self, at_ms: u64) {
+        for refund in Vec::from_iter(self.stopped().map(|(refund, _)| refund)) {
+            self.replace(refund, refund.amount, None, at_ms);
+        }
+    }
+
+    /// Takes what staff have paid off the owed refunds, the stopped ones first. The rest of a refund waits for staff too.
+    pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, at_ms: u64) {
+        if self.unmatched() > 0 {
+            self.lot = ChargeDisposition::Owed;
+            self.offset_owed(true, at_ms);
+        }
+        let mut left = paid.amount;
+        let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
+        owed.sort_by_key(|it| (!self.is_stopped(it), it.amount != left));
+        for refund in owed {
+            if left > 0 {
+                let stop = self
+                    .take_stop(refund.number)
+                    .filter(|it| !it.is_temporary)
+                    .unwrap_or_else(|| RefundStop {
+                        reason: "a part of this refund was paid another way".into(),
+                        at_ms,
+                        ..RefundStop::default()
+                    });
+                self.replace(
+                    refund,
+                    refund.amount.saturating_sub(left),
+                    Some(stop),
+                    at_ms,
+                );
+                left = left.saturating_sub(refund.amount);
+            }
+        }
+        self.outside_mut().manual.push((at_ms, paid));
+    }
+}

@@ -1,0 +1,344 @@
+//! Refunds that are made outside the sale, and refunds that the provider refuses. Two tickets cost 220.00.
+
+use domain::OutsideKind::{self, *};
+use domain::OutsideRefund;
+use domain::sale::Due;
+
+use super::*;
+use crate::policy::shop::Dice;
+
+const TOTAL: i64 = 22_000;
+const TICKET: i64 = 11_000;
+
+fn paid() -> (Shop, OrderId) {
+    let mut shop = Shop::new("");
+    let order = shop.buy(2, "");
+    (shop, order)
+}
+
+/// Delivers the news twice.
+fn report(
+    shop: &mut Shop,
+    order: OrderId,
+    (reference, amount): (&str, i64),
+    kind: OutsideKind,
+    has_failed: bool,
+) {
+    for _ in 0..2 {
+        let refund = OutsideRefund {
+            reference: reference.into(),
+            amount,
+            kind,
+            has_failed,
+        };
+        shop.serve(Service::RecordOutsideRefund {
+            order,
+            charge: *charge(),
+            refund,
+        })
+        .unwrap();
+    }
+}
+
+fn outside(shop: &mut Shop, order: OrderId, amount: i64) {
+    let reference = shop.fresh().to_string();
+    report(shop, order, (&reference, amount), Refund, false);
+}
+
+fn dispute(shop: &mut Shop, order: OrderId, stage: DisputeStage) {
+    let dispute = Dispute {
+        stage,
+        amount: TOTAL,
+        fee: 0,
+    };
+    shop.serve(Service::RecordDispute {
+        order,
+        charge: *charge(),
+        dispute,
+    })
+    .unwrap();
+}
+
+fn answer(shop: &mut Shop, order: OrderId, number: u16, is_done: bool) {
+    shop.ask(Command::RecordRefund {
+        order,
+        charge: charge(),
+        number,
+        is_done,
+    })
+    .unwrap();
+}
+
+fn refuse(shop: &mut Shop, order: OrderId) {
+    let (number, reason, request_id) = (due(shop)[0].0, "too old".into(), "req_1".into());
+    shop.serve(Service::StopRefund {
+        order,
+        charge: *charge(),
+        number,
+        reason,
+        request_id,
+    })
+    .unwrap();
+}
+
+fn record(
+    shop: &mut Shop,
+    order: OrderId,
+    amount: i64,
+    at_provider: bool,
+) -> Result<(), Rejection> {
+    let reference = format!("transfer of {amount}");
+    shop.serve(Service::RecordManualRefund {
+        order,
+        charge: *charge(),
+        amount,
+        reference,
+        at_provider,
+        force: false,
+    })
+}
+
+fn retry(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
+    shop.serve(Service::RetryRefund {
+        order,
+        charge: *charge(),
+    })
+}
+
+/// Returns the number and the amount of each refund that the provider is asked for.
+fn due(shop: &Shop) -> Vec<(u16, i64)> {
+    let steps = shop
+        .sale
+        .payments_due(0, usize::MAX, |_, _| true)
+        .into_iter();
+    Vec::from_iter(steps.filter_map(|due| match due {
+        Due::Refund { number, money, .. } => Some((number, money.amount)),
+        Due::Ask { .. } => None,
+    }))
+}
+
+fn balance(shop: &Shop, account: Account) -> i64 {
+    shop.sale
+        .books()
+        .balances()
+        .find(|leg| leg.account == account)
+        .map_or(0, |leg| leg.amount)
+}
+
+/// Returns the valid tickets, the money at the provider and the money that is owed.
+fn state(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
+    let tickets = shop.sale.tickets(order).map_or(0, |all| all.len());
+    assert_eq!(
+        balance(shop, Account::RefundsDue { provider: 0 }),
+        -shop.owed(order)
+    );
+    (
+        tickets,
+        balance(shop, Account::Provider { provider: 0 }),
+        shop.owed(order),
+    )
+}
+
+#[test]
+fn outside_refunds_end_the_tickets_when_nothing_is_left() {
+    let (mut shop, order) = paid();
+    outside(&mut shop, order, 1_000);
+    assert_eq!(
+        (state(&shop, order), total(&shop, order)),
+        ((2, 21_000, 0), 21_000)
+    );
+    outside(&mut shop, order, 21_000);
+    assert_eq!(
+        (state(&shop, order), returned(&shop, order)),
+        ((0, 0, 0), TOTAL)
+    );
+    assert_eq!(shop.sale.books().balances().count(), 0);
+}
+
+#[test]
+fn cancellation_asks_only_for_the_rest_whenever_the_news_comes() {
+    for moment in 0..3 {
+        let (mut shop, order) = paid();
+        if moment > 0 {
+            cancel_event(&mut shop);
+        }
+        if moment > 1 {
+            refuse(&mut shop, order);
+        }
+        outside(&mut shop, order, 1_000);
+        if moment == 0 {
+            cancel_event(&mut shop);
+        }
+        let [(number, 21_000)] = due(&shop)[..] else {
+            panic!("{:?}", due(&shop))
+        };
+        answer(&mut shop, order, number, true);
+        assert_eq!(shop.sale.books().balances().count(), 0);
+        assert!(shop.sale.payment(order).unwrap().is_at_rest());
+    }
+}
+
+#[test]
+fn refund_in_flight_is_counted_once_beside_an_outside_refund() {
+    for amount in [1_000, 3_000] {
+        let (mut shop, order) = paid();
+        goodwill(&mut shop, order, 3_000).unwrap();
+        outside(&mut shop, order, amount);
+        assert_eq!(due(&shop).is_empty(), amount == 3_000);
+        answer(&mut shop, order, 0, true);
+        assert_eq!(
+            (state(&shop, order), total(&shop, order)),
+            ((2, 19_000 - amount, 0), 19_000 - amount)
+        );
+    }
+}
+
+#[test]
+fn failed_outside_refund_waits_for_staff_despite_stale_news() {
+    let (mut shop, order) = paid();
+    for has_failed in [false, true, false] {
+        report(&mut shop, order, ("re_1", TOTAL), Refund, has_failed);
+    }
+    assert_eq!(
+        (state(&shop, order), due(&shop)),
+        ((0, TOTAL, TOTAL), vec![])
+    );
+    outside(&mut shop, order, TOTAL);
+    assert_eq!(state(&shop, order), (0, 0, 0));
+}
+
+#[test]
+fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
+    for news in ["rol", "rlo", "orl", "olr", "lro", "lor"] {
+        for (kind, amount) in [
+            (Reversal, TOTAL),
+            (Reversal, 2_000),
+            (Unspecified, TOTAL),
+            (Unspecified, 2_000),
+        ] {
+            let (mut shop, order) = paid();
+            for one in news.chars() {
+                match one {
+                    'r' => report(&mut shop, order, ("re_1", amount), kind, false),
+                    'o' => dispute(&mut shop, order, DisputeStage::Open),
+                    _ => lose_dispute(&mut shop, order, amount),
+                }
+            }
+            assert_eq!(
+                (state(&shop, order), shares(&shop)),
+                ((0, TOTAL - amount, TOTAL - amount), vec![]),
+                "{news} {kind:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn won_dispute_undoes_its_reversal() {
+    let (mut shop, order) = paid();
+    dispute(&mut shop, order, DisputeStage::Open);
+    report(&mut shop, order, ("re_1", TOTAL), Reversal, false);
+    dispute(&mut shop, order, DisputeStage::Won);
+    report(&mut shop, order, ("re_1", TOTAL), Reversal, false);
+    assert_eq!(state(&shop, order), (2, TOTAL, 0));
+}
+
+#[test]
+fn refund_paid_by_bank_is_never_asked_for_again() {
+    let (mut shop, order) = paid();
+    cancel_event(&mut shop);
+    assert_eq!(
+        record(&mut shop, order, TOTAL, false),
+        Err(AmountNotAllowed { most: 0 })
+    );
+    refuse(&mut shop, order);
+    for amount in [2_000, 2_000, 20_000] {
+        record(&mut shop, order, amount, false).unwrap();
+        assert_eq!(due(&shop), []);
+    }
+    answer(&mut shop, order, 0, false);
+    assert!(retry(&mut shop, order).is_err() && !shop.sale.has_payments_due());
+    assert_eq!(
+        (state(&shop, order), balance(&shop, Account::Bank)),
+        ((0, TOTAL, 0), -TOTAL)
+    );
+}
+
+#[test]
+fn recorded_refund_is_not_counted_again_when_the_provider_reports_it() {
+    let (mut shop, order) = paid();
+    record(&mut shop, order, TICKET, true).unwrap();
+    outside(&mut shop, order, TICKET);
+    assert_eq!(state(&shop, order), (2, TICKET, 0));
+}
+
+#[test]
+fn third_failure_stops_a_refund_until_staff_retry_it() {
+    for (places, amount) in [(&[0][..], TICKET), (&[], TOTAL)] {
+        let (mut shop, order) = paid();
+        shop.give_back(order, places).unwrap();
+        for number in 0..3 {
+            assert_eq!(due(&shop), [(number, amount)]);
+            answer(&mut shop, order, number, false);
+        }
+        assert_eq!(
+            (due(&shop), shop.sale.stopped_payments().count()),
+            (vec![], 1)
+        );
+        retry(&mut shop, order).unwrap();
+        assert_eq!(due(&shop), [(4, amount)]);
+    }
+}
+
+#[test]
+fn temporary_refusal_stops_a_refund_after_a_week() {
+    let (mut shop, order) = paid();
+    cancel_event(&mut shop);
+    for day in 0..=7 {
+        let (reason, request_id) = ("low balance".into(), String::new());
+        shop.serve(Service::DelayRefund {
+            order,
+            charge: *charge(),
+            number: 0,
+            reason,
+            request_id,
+        })
+        .unwrap();
+        assert_eq!(due(&shop).is_empty(), day == 7);
+        shop.now_ms += DAY_MS;
+    }
+}
+
+#[test]
+fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
+    for seed in 0..60 {
+        println!("seed {seed}");
+        let dice = &mut Dice(seed);
+        let shop = &mut Shop::new(&format!("{PARTIES}{}", ["", TIERS][dice.below(2)]));
+        sell_voucher(shop, 7, 5_000).unwrap();
+        let by_voucher = shop.deal(Deal::Voucher { key: 7 }, 0).unwrap();
+        shop.pay(by_voucher);
+        shop.buy(4, ["", "TEN", "TRIO"][dice.below(3)]);
+        let refund = |shop: &mut Shop, number: usize, divisor: i64| {
+            let order = shop.sale.nth_order(number as u32).unwrap();
+            let charge = shop.sale.payment(order).map(|it| &it.charges[0]);
+            let amount =
+                charge.map_or(0, |it| it.money.amount - it.refunded() - it.disputed()) / divisor;
+            if amount > 0 {
+                outside(shop, order, amount);
+            }
+        };
+        for _ in 0..12 {
+            let _refused = walk::step(shop, dice);
+            if dice.below(3) == 0 {
+                let number = dice.below(shop.sale.orders_placed() as usize);
+                refund(shop, number, 1 + dice.below(7) as i64);
+            }
+        }
+        for number in 0..shop.sale.orders_placed() {
+            refund(shop, number as usize, 1);
+        }
+        assert!(!shop.sale.has_payments_due());
+        assert_eq!(balance(shop, Account::RefundsDue { provider: 0 }), 0);
+    }
+}
