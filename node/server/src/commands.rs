@@ -6,4 +6,5 @@ pub mod certs;
 pub mod restore;
 pub mod serve;
 pub mod shop;
+pub mod try_provider;
 pub mod verify_backup;
