@@ -41,6 +41,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         // Every call of a session is as large as the largest request.
         .boxed(".onsale.channel.v1.JoinRequest.contact")
         .boxed(".onsale.channel.v1.StartPaymentRequest.contact")
+        .boxed(".onsale.channel.v1.Payment.transfer")
         .boxed(".onsale.log.v1.Access.pairing")
         .boxed(".onsale.log.v1.ReplaceKey.before")
         .boxed(".onsale.log.v1.ReplaceKey.after")

@@ -23,7 +23,7 @@ pub use invoice::{
 };
 pub use lineage::Lineage;
 pub use money::{OCCUPIED, OrderMoney, Premium, Reversal, ReversalReason};
-pub use outbox::{Anomaly, CodeChange, OutboxEntry, OutboxTopic, Position, Unusual};
+pub use outbox::{Anomaly, CodeChange, OutboxEntry, OutboxTopic, Position, SlowStage, Unusual};
 pub use rebooking::{Rebooked, Rebooking, TradeIn};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;

@@ -48,6 +48,7 @@ mod leave_test_mode;
 mod make_deal;
 mod move_room;
 mod note_dispute;
+mod note_payment;
 mod note_reading;
 mod note_reversal;
 mod note_share;
@@ -63,10 +64,13 @@ mod place_hold;
 mod postpone_event;
 mod rebook;
 mod record_attempts;
+mod record_booking;
 mod record_charge;
 mod record_check;
 mod record_delivery;
 mod record_dispute;
+mod record_manual_refund;
+mod record_outside_refund;
 mod record_receipt;
 mod record_refund;
 mod record_scan;
@@ -107,6 +111,7 @@ mod set_ticket_secret;
 mod settle_debts;
 mod settle_season;
 mod start_payment;
+mod stop_refund;
 mod sweep_orders;
 mod take_back;
 mod ticket_actions;
@@ -122,6 +127,7 @@ pub use exchange_at_counter::CounterExchange;
 pub use hold_at_counter::CounterCart;
 pub use kind::{About, AskedBy, Load, Retry, Seats};
 pub use make_deal::{DealQuote, MakeDeal, Payer, ResaleQuote};
+pub use note_payment::PaymentNote;
 pub use rebook::RebookStep;
 pub use record_attempts::Attempts;
 pub use record_delivery::Delivery;
@@ -197,7 +203,7 @@ commands! {
     63 ExpireHolds        "expire_holds"     Leader   Frees   Repeated   Other    1;
     // Sent by any node when a payment provider tells it something.
     64 RecordCharge       "record_charge"    Provider Neither Repeated   Checkout 2;
-    65 RecordRefund       "record_refund"    Provider Neither Repeated   Other    2;
+    65 RecordRefund       "record_refund"    Provider Frees   Repeated   Other    2;
     66 ClosePayment       "close_payment"    Provider Neither Repeated   Other    2;
     70 SetPolicy          "set_policy"       Operator Frees   Remembered Other    2;
     71 TakeBack           "take_back"        Operator Frees   Remembered Other    2;
@@ -263,6 +269,12 @@ commands! {
     160 RefundAtCounter   "refund_at_counter" Operator Frees  Remembered Other    3;
     161 ExchangeAtCounter "exchange_at_counter" Operator Frees Remembered Other   3;
     162 Rebook            "rebook"           Operator Frees   Repeated   Other    3;
+    170 NotePayment       "note_payment"     Provider Neither Repeated   Other    3;
+    171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3;
+    172 StopRefund        "stop_refund"      Provider Neither Repeated   Other    3;
+    173 DelayRefund       "delay_refund"     Provider Neither Repeated   Other    3;
+    174 RetryRefund       "retry_refund"     Operator Neither Remembered Other    3;
+    175 RecordManualRefund "record_manual_refund" Operator Frees Remembered Other 3;
 }
 
 impl CommandKind {
@@ -563,8 +575,10 @@ impl Sale {
                 charge,
                 number,
                 is_done,
-            } => self.record_refund(*order, charge, *number, *is_done),
-            Command::ClosePayment { order, provider } => self.close_payment(*order, *provider),
+            } => self.record_refund(*order, charge, *number, *is_done, changes),
+            Command::ClosePayment { order, provider } => {
+                self.close_payment(*order, *provider, changes)
+            }
             Command::RefundCharge { order, reference } => self.refund_charge(*order, reference),
             Command::Service(service) => self.serve(request, service, changes),
             Command::ExpireHolds => Ok(self.done(0, SeatRuns::default())),

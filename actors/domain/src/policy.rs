@@ -7,6 +7,8 @@ pub use crate::bounds::ROWS_MAX;
 #[doc(hidden)]
 pub use crate::compat::in_policy::*;
 
+use std::sync::Arc;
+
 use crate::check_in::CheckInPolicy;
 use crate::ids::PartnerId;
 use crate::inventory::Inventory;
@@ -47,6 +49,40 @@ pub struct Policy {
     pub watch: Watch,
     pub inventory: Inventory,
     pub groups: Option<Groups>,
+    /// How long a pending debit keeps its seats. With 0, providers do not offer such methods.
+    pub slow_payment_ms: u64,
+    pub bank_transfer: Option<BankTransferPolicy>,
+    /// The text on buyers' card statements. If it is empty, the event's name is used.
+    pub statement_descriptor: String,
+}
+
+/// The longest that seats are kept for a slow payment: 45 days, because a hold's life in milliseconds has 32 bits.
+pub const SLOW_PAYMENT_MAX_MS: u64 = 45 * 86_400_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BankTransferPolicy {
+    pub account: Arc<BankAccount>,
+    /// The time from the checkout to the buyer's deadline.
+    pub within_ms: u64,
+    /// 0 for no reminder.
+    pub remind_before_ms: u64,
+    /// Seats are kept this long past the deadline, so that the statement can arrive.
+    pub grace_ms: u64,
+}
+
+impl BankTransferPolicy {
+    pub fn keep_ms(&self) -> u64 {
+        self.within_ms.saturating_add(self.grace_ms)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BankAccount {
+    pub holder: String,
+    /// Without spaces. In countries without IBANs, the account number.
+    pub iban: String,
+    pub bic: String,
+    pub bank_name: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -146,7 +182,10 @@ pub struct Watch {
 }
 
 stored!(Policy: source starts_at_ms entry returns handover sellers referrals suppliers platform_pays destinations
-    remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent is_rotating_only);
+    remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent is_rotating_only slow_payment_ms bank_transfer
+    statement_descriptor);
+stored!(BankTransferPolicy: account within_ms remind_before_ms grace_ms);
+stored!(BankAccount: holder iban bic bank_name);
 stored!(Groups: types buyers within_ms);
 stored!(Returns: ladder with_fees never exchange);
 stored!(RefundTier: before_ms share_ppm fee);
@@ -188,6 +227,11 @@ impl Policy {
             && self.sellers.len().max(self.referrals.len()) <= PARTNERS_MAX
             && self.entry.offsets.is_sorted()
             && self.inventory.is_sound()
+            && self.slow_payment_ms <= SLOW_PAYMENT_MAX_MS
+            && self
+                .bank_transfer
+                .as_ref()
+                .is_none_or(|it| it.keep_ms() <= SLOW_PAYMENT_MAX_MS)
             && self.groups.as_ref().is_none_or(|groups| {
                 (2..=GROUP_MAX).contains(&groups.buyers) && groups.types.len() <= TYPES_MAX
             })

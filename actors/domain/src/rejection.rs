@@ -334,6 +334,9 @@ rejections! {
         Conflict Later "an import is in progress for this event";
     125 ImportAborted
         Conflict Never "nothing was imported, because seats were taken meanwhile or a node did not respond";
+    126 BankTransferNotOffered
+        Conflict Never "this purchase cannot be paid by bank transfer: the event does not offer it or starts too \
+             soon, or it is a season ticket, an exchange or a resale. Choose another payment method";
 }
 
 impl Rejection {

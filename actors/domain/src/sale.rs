@@ -24,6 +24,7 @@ mod prices;
 mod returns;
 mod revenue;
 mod schedule;
+mod slow_payments;
 mod supply;
 mod tickets;
 mod till;

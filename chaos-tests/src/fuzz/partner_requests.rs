@@ -111,6 +111,7 @@ messages! {
     67 JoinWaitlistRequest => query::<pb::JoinWaitlistRequest>;
     68 GetOfferRequest => query::<pb::GetOfferRequest>;
     69 FinishTestPaymentRequest => query::<pb::FinishTestPaymentRequest>;
+    70 AbandonPaymentRequest => query::<pb::AbandonPaymentRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

@@ -74,7 +74,11 @@ impl Admin {
         let read = self.parse(event_id, read).await?;
         let mut policy =
             read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
-        if policy.is_rotating_only {
+        if policy.is_rotating_only
+            || policy.slow_payment_ms > 0
+            || policy.bank_transfer.is_some()
+            || !policy.statement_descriptor.is_empty()
+        {
             self.must_have_reached(3)?;
         }
         // Only an event from log level 3 has a default email to turn off.

@@ -300,7 +300,9 @@ impl AfterSaleService for AfterSale {
         let seats = output::runs(&decided.done.seats);
         let payment = match (decided.told, page) {
             _ if !seats.is_empty() => None,
-            (Some(AnswerDetail::Payment(payment)), Some(page)) => Some(page.put_into(*payment)),
+            (Some(AnswerDetail::Payment(payment)), Some(page)) => {
+                Some(page.open(partners, *payment).await?)
+            }
             // It was over so long ago that it is forgotten.
             _ => return Err(status::rejected(Rejection::UnknownPayment, 0)),
         };

@@ -1,5 +1,6 @@
 //! `PaymentsService`: orders that are paid on a provider's page.
 
+mod ending;
 mod sandbox;
 
 use actors::codec::answer::AnswerDetail;
@@ -11,8 +12,9 @@ use onsale_engine::routing::peer::{is_rejected_with, passed_on};
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::payments_service_server::PaymentsService;
 use proto::channel::v1::{
-    FinishTestPaymentRequest, FinishTestPaymentResponse, GetPaymentRequest, GetPaymentResponse,
-    Payment, StartPaymentRequest, StartPaymentResponse,
+    AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest,
+    FinishTestPaymentResponse, GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest,
+    StartPaymentResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -101,7 +103,7 @@ impl PaymentsService for Payments {
         match decided.told {
             Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
                 payment: Some(match page {
-                    Ok(page) => page.put_into(*payment),
+                    Ok(page) => page.open(partners, *payment).await?,
                     Err(_) => *payment,
                 }),
                 log_index: decided.log_index,
@@ -109,6 +111,14 @@ impl PaymentsService for Payments {
             // It was over so long ago that it is forgotten.
             _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
         }
+    }
+
+    async fn abandon_payment(
+        &self,
+        request: Request<AbandonPaymentRequest>,
+    ) -> Result<Response<AbandonPaymentResponse>, Status> {
+        let payment = Some(self.abandon(request).await?);
+        Ok(Response::new(AbandonPaymentResponse { payment }))
     }
 
     async fn finish_test_payment(

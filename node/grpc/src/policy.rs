@@ -56,7 +56,9 @@ const fn row(method: usize) -> Policy {
         rpc::GET_PROFILE => (Right::Sell, Scope::Event, Some(Payments)),
         rpc::GET_UPLOAD => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::START_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
-        rpc::GET_PAYMENT | rpc::FINISH_TEST_PAYMENT => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_PAYMENT | rpc::ABANDON_PAYMENT | rpc::FINISH_TEST_PAYMENT => {
+            (Right::Sell, Scope::Event, CORE)
+        }
         rpc::GET_PRICE_LIST => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::QUOTE_TICKETS => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::PLACE_HOLD => (Right::Sell, Scope::Event, Some(Holds)),

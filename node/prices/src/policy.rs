@@ -6,6 +6,7 @@ mod inventory;
 mod line;
 mod money;
 mod names;
+mod payments;
 mod reschedule;
 
 use domain::ids::PartnerId;
@@ -130,6 +131,14 @@ impl Reading<'_> {
             is_silent: destinations.is_some() && names.is_empty(),
             is_rotating_only: self.flag(fields.get("rotating_code_only")),
             destinations: names,
+            statement_descriptor: self.descriptor(fields.get("statement_descriptor")),
+            slow_payment_ms: self
+                .rows(fields.get("slow_payments"), 1, Self::slow_payments)
+                .pop()
+                .unwrap_or(0),
+            bank_transfer: self
+                .rows(fields.get("bank_transfer"), 1, Self::bank_transfer)
+                .pop(),
             remind_at_ms,
             opens_at_ms,
             watch: self

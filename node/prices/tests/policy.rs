@@ -24,6 +24,7 @@ mod returns;
 mod reversals;
 mod schedule;
 mod shop;
+mod slow_payments;
 mod test_mode;
 mod vault;
 mod walk;

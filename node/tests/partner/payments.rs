@@ -90,6 +90,63 @@ async fn take_money(house: &House, order_id: &Bytes, name: &str, amount: i64) {
 }
 
 #[tokio::test]
+async fn an_abandoned_payment_leaves_its_hold_to_a_bank_transfer() {
+    let house = house().await;
+    let mut payments = PaymentsServiceClient::new(house.channel.clone());
+    let hold_id = hold(&house).await;
+    let card = start(&house, &hold_id);
+    let abandon = AbandonPaymentRequest {
+        event_id: EVENT,
+        order_id: card.idempotency_key.clone(),
+    };
+    payments
+        .start_payment(house.ask(card))
+        .await
+        .expect("starts");
+    let foreign = payments
+        .abandon_payment(house.ask_as(1, abandon.clone()))
+        .await;
+    assert_eq!(reason(foreign), "UNKNOWN_PAYMENT");
+    let ended = payments
+        .abandon_payment(house.ask(abandon))
+        .await
+        .expect("ends")
+        .into_inner();
+    assert_eq!(
+        ended.payment.expect("has one").state(),
+        PaymentState::Closing
+    );
+
+    let transfer = || StartPaymentRequest {
+        provider: "Bank-Transfer".into(),
+        ..start(&house, &hold_id)
+    };
+    assert_eq!(
+        reason(payments.start_payment(house.ask(transfer())).await),
+        "BANK_TRANSFER_NOT_OFFERED"
+    );
+    let text = "bank_transfer = { account_holder = 'A', iban = 'GB82WEST12345698765432', pay_within = '1 h' }";
+    let policy = prices::policy::read(text, &Default::default(), |_| None)
+        .expect("is valid")
+        .into();
+    house
+        .tell(domain::command::Service::SetPolicy { policy }.into())
+        .await;
+    let started = payments
+        .start_payment(house.ask(transfer()))
+        .await
+        .expect("starts")
+        .into_inner();
+    let started = started.payment.expect("has one");
+    assert_eq!(started.state(), PaymentState::Processing);
+    assert_eq!(started.pay_until_ms, started.started_at_ms + 3_600_000);
+    assert_eq!(
+        started.transfer.expect("has instructions").iban,
+        "GB82WEST12345698765432"
+    );
+}
+
+#[tokio::test]
 async fn a_hold_waits_for_its_money_and_becomes_an_order() {
     let house = house().await;
     let mut payments = PaymentsServiceClient::new(house.channel.clone());

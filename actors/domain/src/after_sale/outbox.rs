@@ -75,6 +75,11 @@ pub enum OutboxTopic {
     AvailableAgain {
         until_ms: u64,
     },
+    /// The order has no number yet, so the subject is `u32::MAX`. Its ID is in bytes to keep all entries small.
+    SlowPayment {
+        order: [u8; 16],
+        stage: SlowStage,
+    },
     /// An invoice or a credit note was issued. The number is an index into `Sale::invoices`.
     Invoiced {
         number: u32,
@@ -96,6 +101,21 @@ pub struct Position {
     pub failed: Vec<UndeliveredMessage>,
     /// The number of failed messages for which the list had no room.
     pub failed_unlisted: u32,
+}
+
+/// The occasion of a message about a bank debit or a bank transfer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SlowStage {
+    Started,
+    Reminder,
+    /// A part of the price has arrived.
+    Underpaid,
+    /// The seats were released.
+    Lapsed,
+    /// The debit failed, and the hold can be paid in another way.
+    Failed,
+    /// The event was cancelled.
+    Cancelled,
 }
 
 /// The reason why a ticket got another code.
@@ -133,9 +153,10 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
-    23 HolderNamed { place });
+    23 HolderNamed { place }, 30 SlowPayment { order stage });
 stored!(Position: destination next previous set_aside; added 20: retrying failed failed_unlisted);
 stored!(CodeChange: 1 Replaced, 2 Given, 3 Offered { price }, 4 Withdrawn);
+stored!(SlowStage: 1 Started, 2 Reminder, 3 Underpaid, 4 Lapsed, 5 Failed, 6 Cancelled);
 stored!(Unusual: order at_ms why);
 stored!(Anomaly: 1 PaidSlowly { after_ms }, 2 ManyTries { tries }, 3 SharedAddress { orders });
 

@@ -1,7 +1,9 @@
 //! `ClosePayment`: a payment provider takes no money for the order any more, and has taken none. If its hold still
 //! lives, it may be paid otherwise.
 
+use crate::change::Change;
 use crate::ids::OrderId;
+use crate::orders::Payment;
 use crate::outcome::{Done, SeatRuns};
 use crate::price::Word;
 use crate::rejection::Rejection;
@@ -12,9 +14,12 @@ impl Sale {
         &mut self,
         order: OrderId,
         provider: Word,
+        changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         self.changing = true;
+        let was_processing = self.payment(order).is_some_and(Payment::is_processing);
         self.orders.payments_mut()?.close(order, provider);
+        self.after_report(order, was_processing, changes);
         self.drop_if_abandoned(order);
         Ok(self.done(0, SeatRuns::default()))
     }

@@ -5,13 +5,15 @@
 use super::service::{Served, at_most, served};
 use crate::idempotency::REMEMBERED_MS;
 use crate::ids::OrderId;
-use crate::orders::Stage;
+use crate::orders::{Payment, Stage, Wait};
 use crate::sale::Sale;
 use crate::season::Season;
 use crate::vault::{AT_ONCE_MAX, Kept, Origin};
 
 /// A bank debit can take this long, and still buys the seats of an expired hold.
 const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
+/// The time to deliver the last message about a slow payment.
+const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
 
 impl Sale {
     pub(super) fn drop_checkouts(&mut self, orders: &[OrderId]) -> Served {
@@ -49,10 +51,16 @@ impl Sale {
         let Origin::Checkout { order, hold, .. } = kept.origin else {
             return false;
         };
-        let age_ms = now_ms.saturating_sub(kept.at_ms);
+        let since_ms = match self.payment(order).map(Payment::wait) {
+            Some(Wait::Running { .. }) => return false,
+            Some(Wait::Ended { at_ms }) => at_ms,
+            Some(Wait::NotStarted) | None => kept.at_ms,
+        };
+        let age_ms = now_ms.saturating_sub(since_ms);
         match (self.payment(order), hold) {
             _ if self.season(order).is_some_and(Season::is_pinned) => false,
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
+            (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
             (Some(payment), _) => payment.stage != Stage::Awaiting,
             (None, Some(hold)) => self.seating.hold(hold).is_none(),
             // A retry may still start the payment.

@@ -93,6 +93,8 @@ impl Sale {
             Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
         self.orders.check_payments()?;
+        let hold = self.seating.hold(ask.hold).unwrap_or(&agreed.owner);
+        let slow = self.check_slow((ask.order, hold), provider, Some(&ask.deal))?;
 
         self.changing = true;
         let money = Money {
@@ -109,6 +111,7 @@ impl Sale {
                     .for_each(|offer| offer.taker = Some(ask.order));
             });
         }
+        self.allow_slow(ask.order, slow, changes);
         self.watch_try(ask.order, agreed.owner.partner, agreed.owner.buyer);
         served()
     }

@@ -30,10 +30,11 @@ impl Sale {
             .filter(|total| *total > 0 && prices.first() == Some(&own.amount))
             .ok_or(Rejection::SeasonPriceDiffers)?;
         self.orders.check_payments()?;
-
-        self.changing = true;
         let parts = parts.to_vec();
         let deal = Some(Box::new(Deal::Season { parts }));
+        self.check_slow((order, held.hold()), provider, deal.as_deref())?;
+
+        self.changing = true;
         let asked = (provider, Money { amount, ..own }, deal);
         let (hold, now) = (held.hold(), (self.now_ms, self.hash_seed));
         self.orders.await_payment(new, hold, asked, now);

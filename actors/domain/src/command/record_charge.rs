@@ -1,6 +1,6 @@
 //! `RecordCharge`: a payment provider has taken money. It pays for the order whose hold waits for it. If the hold has
-//! ended meanwhile, the order gets the same places when they can still be had. All other money goes back, or waits for
-//! somebody to look at it. Told again, it changes nothing.
+//! ended and the payment is still open, the order gets the same places when they can still be had. All other money goes
+//! back, or waits for somebody to look at it. Told again, it changes nothing.
 
 use super::make_deal::Agreed;
 use crate::change::Change;
@@ -23,6 +23,24 @@ enum Bought {
 
 impl Sale {
     pub(crate) fn record_charge(
+        &mut self,
+        order: OrderId,
+        (name, money): (&ChargeName, Money),
+        is_open: bool,
+        changes: &mut Vec<Change>,
+    ) -> Result<Done, Rejection> {
+        let payment = self.payment(order);
+        let was_processing = payment.is_some_and(Payment::is_processing);
+        let transfer = payment.filter(|it| it.transfer().is_some() && it.provider == name.provider);
+        let done = match transfer.cloned() {
+            Some(payment) => self.record_booking(&payment, (name, money), changes),
+            None => self.take_charge(order, (name, money), is_open, changes),
+        }?;
+        self.after_report(order, was_processing, changes);
+        Ok(self.done(0, done.seats))
+    }
+
+    pub(super) fn take_charge(
         &mut self,
         order: OrderId,
         (name, money): (&ChargeName, Money),
@@ -63,6 +81,10 @@ impl Sale {
                         .ok_or(ChargeDisposition::Owed)
                 }
             },
+            // The partner has been told that the payment is over, and may have sold the buyer other tickets.
+            (Verdict::Late(_), Some(payment)) if self.level >= 3 && !payment.is_open => {
+                Err(ChargeDisposition::Owed)
+            }
             (Verdict::Late(lapsed), Some(payment)) => {
                 let again = self.hold_again(payment, &lapsed, changes);
                 again.map(Bought::Hold).ok_or(ChargeDisposition::Owed)
@@ -109,7 +131,7 @@ impl Sale {
 
     /// Holds the places of a hold that has ended once more, if the sale is open, they are free, and limits, discounts and
     /// the buyer's pass still allow it.
-    fn hold_again(
+    pub(super) fn hold_again(
         &mut self,
         payment: &Payment,
         lapsed: &Lapsed,

@@ -6,6 +6,7 @@ use crate::ids::HoldId;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::seating::Earmark;
 
 impl Sale {
     pub(crate) fn release_hold(
@@ -15,7 +16,12 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let held = self.seating.check_hold(id, request.partner)?;
+        Ok(self.release_held(held, changes))
+    }
 
+    #[inline]
+    pub(crate) fn release_held(&mut self, held: Earmark, changes: &mut Vec<Change>) -> Done {
+        let id = held.hold().id;
         self.changing = true;
         let hold = self.seating.release(held);
         self.orders.let_go(&hold, &self.seating);
@@ -29,6 +35,6 @@ impl Sale {
             partner,
         };
         self.emit(changes, released);
-        Ok(self.done(0, seats))
+        self.done(0, seats)
     }
 }

@@ -153,6 +153,37 @@ pub enum Service {
         charge: ChargeName,
         dispute: Dispute,
     },
+    RecordOutsideRefund {
+        order: OrderId,
+        charge: ChargeName,
+        refund: crate::orders::OutsideRefund,
+    },
+    StopRefund {
+        order: OrderId,
+        charge: ChargeName,
+        number: u16,
+        reason: String,
+        request_id: String,
+    },
+    DelayRefund {
+        order: OrderId,
+        charge: ChargeName,
+        number: u16,
+        reason: String,
+        request_id: String,
+    },
+    RetryRefund {
+        order: OrderId,
+        charge: ChargeName,
+    },
+    RecordManualRefund {
+        order: OrderId,
+        charge: ChargeName,
+        amount: i64,
+        reference: String,
+        at_provider: bool,
+        force: bool,
+    },
     RecordDelivery {
         delivery: Delivery,
     },
@@ -318,6 +349,11 @@ pub enum Service {
         id: u128,
         step: crate::import::Step,
     },
+    NotePayment {
+        order: OrderId,
+        provider: Word,
+        note: super::PaymentNote,
+    },
     DropCheckouts {
         orders: Vec<OrderId>,
     },
@@ -414,6 +450,12 @@ services! {
     160 RefundAtCounter { ask },
     161 ExchangeAtCounter { ask },
     162 Rebook { step },
+    170 NotePayment { order provider note },
+    171 RecordOutsideRefund { order charge refund },
+    172 StopRefund { order charge number reason request_id },
+    173 DelayRefund { order charge number reason request_id },
+    174 RetryRefund { order charge },
+    175 RecordManualRefund { order charge amount reference at_provider force },
 }
 
 impl Service {

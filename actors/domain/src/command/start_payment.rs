@@ -39,6 +39,7 @@ impl Sale {
             return Err(Rejection::PriceAboveMaximum { total });
         }
         self.orders.check_payments()?;
+        let slow = self.check_slow((order, held.hold()), provider, None)?;
 
         self.changing = true;
         let hold = held.hold();
@@ -47,6 +48,7 @@ impl Sale {
         self.orders
             .await_payment(new, hold, (provider, money, None), now);
         self.watch_try(order, hold.partner, hold.buyer);
+        self.allow_slow(order, slow, changes);
         Ok(self.done(deadline_ms, seats))
     }
 }

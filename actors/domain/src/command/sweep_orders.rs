@@ -38,6 +38,7 @@ impl Sale {
                 self.after_sale.desk.reminded = number.saturating_add(1);
             }
         }
+        self.sweep_slow_payments(PIECE, changes);
         self.notify_waitlist();
         self.let_groups_go(PIECE, changes);
         served()

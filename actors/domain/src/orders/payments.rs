@@ -3,9 +3,13 @@
 //! Remembered is how a payment stands, not what was told of it. News that changes nothing is passed over, so it does
 //! not matter how often, how late or in which sequence it comes.
 
+mod details;
 mod history;
 
-pub use history::{ChargeHistory, Dispute, DisputeStage, Refund};
+pub use details::{BankTransfer, PaymentDetails, Wait, mod_97};
+pub use history::{
+    ChargeHistory, Dispute, DisputeStage, Outside, OutsideKind, OutsideRefund, Refund, RefundStop,
+};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -119,6 +123,7 @@ pub struct Payment {
     pub lapsed: Option<Box<Lapsed>>,
     pub charges: Vec<Charge>,
     pub deal: Option<Box<Deal>>,
+    pub details: Option<Box<PaymentDetails>>,
 }
 
 impl Payment {
@@ -130,6 +135,7 @@ impl Payment {
         self.charges
             .iter()
             .any(|charge| charge.due().next().is_some())
+            || self.has_stopped_refund()
     }
 
     /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
@@ -151,7 +157,7 @@ impl Payment {
     pub fn is_at_rest(&self) -> bool {
         let is_back = |charge: &Charge| {
             (charge.lot == ChargeDisposition::Refunded || charge.is_lost()) && charge.owed() == 0
-                || charge.lot == ChargeDisposition::Pays && charge.refunded() == charge.money.amount
+                || charge.lot == ChargeDisposition::Pays && charge.refunded() >= charge.money.amount
         };
         !self.is_open && self.charges.iter().all(is_back)
     }
@@ -168,6 +174,12 @@ impl Payment {
             .as_deref()
             .copied()
             .unwrap_or(self.provider)
+    }
+
+    /// Bank transfers are forgotten last, because only their reference identifies late money.
+    fn age_key(&self) -> (u64, OrderId) {
+        let last = u64::from(self.transfer().is_some()) << 63;
+        (self.asked_at_ms | last, self.order)
     }
 
     fn place(&self, name: &ChargeName) -> Option<usize> {
@@ -200,6 +212,8 @@ pub(crate) struct Payments {
     unmatched: BTreeSet<OrderId>,
     /// Over, closed, and no money ever came: the first may be forgotten.
     over: BTreeSet<(u64, OrderId)>,
+    /// The slow payments whose wait is running, by the time at which they need `SweepOrders`.
+    slow: BTreeSet<(u64, OrderId)>,
 }
 
 /// A payment that may be asked for, for the change that follows.
@@ -228,6 +242,7 @@ impl Payments {
             owing: BTreeSet::new(),
             unmatched: BTreeSet::new(),
             over: BTreeSet::new(),
+            slow: BTreeSet::new(),
         }
     }
 
@@ -296,8 +311,10 @@ impl Payments {
         if payment.is_unmatched() {
             self.unmatched.insert(order);
         }
-        if payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty() {
-            self.over.insert(at);
+        if let Some(at_ms) = payment.sweep_at_ms() {
+            self.slow.insert((at_ms, order));
+        } else if payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty() {
+            self.over.insert(payment.age_key());
         }
     }
 
@@ -309,11 +326,18 @@ impl Payments {
         self.open.remove(&at);
         self.owing.remove(&payment.order);
         self.unmatched.remove(&payment.order);
-        self.over.remove(&at);
+        self.over.remove(&payment.age_key());
+        if let Some(at_ms) = payment.sweep_at_ms() {
+            self.slow.remove(&(at_ms, payment.order));
+        }
     }
 
     /// Adds one that is not known; `false`: it is.
-    pub(super) fn add(&mut self, payment: Payment) -> bool {
+    pub(super) fn add(&mut self, mut payment: Payment) -> bool {
+        // No provider would confirm the end of a bank transfer.
+        if payment.stage != Stage::Awaiting && payment.transfer().is_some() {
+            (payment.is_open, payment.lapsed) = (false, None);
+        }
         if self.contains(payment.order) {
             return false;
         }
@@ -328,7 +352,7 @@ impl Payments {
     }
 
     /// Changes one that is known.
-    fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
+    pub(crate) fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
         if let Some(mut payment) = self.known.remove(order.0) {
             self.unfile(&payment);
             change(&mut payment);
@@ -446,6 +470,7 @@ impl Payments {
                 lapsed: None,
                 charges: Vec::new(),
                 deal: None,
+                details: None,
             });
         }
         self.change(order, |payment| {
@@ -500,7 +525,7 @@ impl Payments {
                 _ => false,
             };
             let is_lapsed = payment.lapsed.is_none() || payment.stage == Stage::Over;
-            !fits || !is_lapsed || paying.next().is_some()
+            !fits || !is_lapsed || paying.next().is_some() || !payment.has_sound_details()
         })
     }
 
@@ -509,6 +534,7 @@ impl Payments {
         let mut anew = Payments::new(0);
         self.all().for_each(|payment| anew.file(payment));
         (&anew.awaited, &anew.open, &anew.owing) == (&self.awaited, &self.open, &self.owing)
+            && anew.slow == self.slow
             && (&anew.unmatched, &anew.over) == (&self.unmatched, &self.over)
     }
 }
@@ -536,6 +562,7 @@ impl NewPayment {
             lapsed: None,
             charges: Vec::new(),
             deal,
+            details: None,
         })
     }
 }

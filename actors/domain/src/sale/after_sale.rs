@@ -142,9 +142,10 @@ impl Sale {
     /// Returns whether `SweepOrders` should be proposed now.
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
         self.has_reminders_at(now_ms)
+            || self.slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
             || (self.unswept() > 0 || self.gathering_due(now_ms).is_some())
-                && self.payment_counts().owing < OWING_MAX
+                && self.refunds_under_way() < OWING_MAX
     }
 
     /// Returns whether there is post to deliver or a sweep to make, now or later.
@@ -153,6 +154,7 @@ impl Sale {
         self.is_served
             && (self.unswept() > 0
                 || self.has_reminders_at(u64::MAX)
+                || self.slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
                 || self.gathering_due(u64::MAX).is_some()
                 || self.post_due().next().is_some())

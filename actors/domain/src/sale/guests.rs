@@ -1,4 +1,5 @@
-//! Notifications for guests, who have no order of their own: recipients of gifts, and visitors of the waiting room.
+//! Notifications for guests, who have no order of their own: recipients of gifts, visitors of the waiting room, and
+//! buyers whose payment is slow.
 
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ impl OutboxTopic {
     pub fn is_for_guest(self) -> bool {
         use OutboxTopic::{GiftCancelled, GiftMoved, GiftPassedOn, Given};
         self.is_for_visitor()
+            || matches!(self, OutboxTopic::SlowPayment { .. })
             || matches!(
                 self,
                 Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. }
@@ -47,6 +49,7 @@ impl Sale {
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
             OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
+            OutboxTopic::SlowPayment { .. } => return Some(self.slow_payer(entry)?.1),
             _ => return None,
         };
         self.recipient(TicketNumber { order, place })
@@ -77,6 +80,9 @@ impl Sale {
             self.after_sale
                 .ticket_records
                 .change(ticket, |stub| stub.recipient = new);
+        } else if let Some((old, _)) = self.slow_payer(entry) {
+            self.vault.remove(old);
+            self.keep(owner, origin, contact, None, Vec::new());
         } else {
             self.vault.remove_visitor(entry.subject);
             self.keep(owner, origin, contact, None, Vec::new());

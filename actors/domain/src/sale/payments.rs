@@ -123,6 +123,7 @@ impl Sale {
         };
         let old = payments
             .open()
+            .filter(|payment| payment.transfer().is_none())
             .filter(|payment| payment.stage != Stage::Awaiting || payment.asked_at_ms < before_ms);
         let asks = old
             .map(|payment| Due::Ask {
@@ -158,6 +159,12 @@ impl Sale {
         refunds.take(most).chain(asks.take(most)).collect()
     }
 
+    /// Returns the payments with a refund that waits for staff, by order.
+    pub fn stopped_payments(&self) -> impl Iterator<Item = &Payment> {
+        let owing = self.orders.payments().into_iter().flat_map(Payments::owing);
+        owing.filter(|payment| payment.has_stopped_refund())
+    }
+
     /// Payments with money that fits no order, by order.
     pub fn unmatched_payments(&self) -> impl Iterator<Item = &Payment> {
         (self.orders.payments().into_iter()).flat_map(Payments::unmatched)
@@ -181,6 +188,13 @@ impl Sale {
         self.orders.payments_are_sound()
     }
 
+    /// Counts the orders that are owed money and do not wait for staff.
+    pub(crate) fn refunds_under_way(&self) -> u32 {
+        self.payment_counts()
+            .owing
+            .saturating_sub(self.stopped_payments().count() as u32)
+    }
+
     pub fn payment_counts(&self) -> PaymentCounts {
         let counts = self.orders.payments().map_or([0; 3], Payments::counts);
         let [open, owing, unmatched] = counts.map(|count| count as u32);
@@ -196,6 +210,6 @@ fn parts(payment: &Payment) -> usize {
     payment
         .charges
         .iter()
-        .flat_map(|charge| charge.parts())
+        .flat_map(|charge| charge.parts().iter().chain(&charge.outside().withdrawn))
         .count()
 }

@@ -24,7 +24,7 @@ impl Sale {
     /// Notes that the money of a payment has come.
     pub(crate) fn watch_paid(&mut self, payment: &Payment) {
         let after_ms = self.now_ms.saturating_sub(payment.asked_at_ms);
-        if (1..after_ms).contains(&self.policy().watch.paying_max_ms) {
+        if (1..after_ms).contains(&self.policy().watch.paying_max_ms) && !payment.was_processing() {
             self.after_sale
                 .flag(payment.order, self.now_ms, Anomaly::PaidSlowly { after_ms });
         }

@@ -26,6 +26,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
         lapsed,
         charges,
         deal,
+        details,
     } = payment;
     for id in [order.0, hold.0, buyer.0] {
         out.extend_from_slice(&id.to_be_bytes());
@@ -36,7 +37,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     put_money(money, out);
     out.extend_from_slice(&asked_at_ms.to_le_bytes());
     put_marked(*stage as u8, deal.as_deref(), out);
-    out.push(u8::from(*is_open));
+    put_marked(u8::from(*is_open), details.as_deref(), out);
     out.push(u8::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
         let Lapsed { seats, price } = lapsed.as_ref();
@@ -63,7 +64,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
 
 pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
     let order = OrderId(fields.id()?);
-    let mut deal = None;
+    let (mut deal, mut details) = (None, None);
     Some(Payment {
         order,
         hold: HoldId(fields.id()?),
@@ -81,7 +82,8 @@ pub(super) fn payment(fields: &mut Fields<'_>) -> Option<Payment> {
             _ => return None,
         },
         deal,
-        is_open: flag(fields)?,
+        is_open: marked(fields, &mut details).filter(|byte| *byte < 2)? == 1,
+        details,
         lapsed: match flag(fields)? {
             false => None,
             true => {

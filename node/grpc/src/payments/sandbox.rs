@@ -1,16 +1,16 @@
 //! `FinishTestPayment`: stands in for the provider's page and webhook in the built-in sandbox.
 
-use actors::codec::record;
 use domain::Money;
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use domain::ids::{OrderId, SaleId};
 use onsale_engine::providers::built_in;
 use proto::channel::v1::{FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tonic::{Request, Status};
 use tonic_types::FieldViolation;
 
 use super::Payments;
+use super::ending::report;
 use crate::sales::read_id;
-use crate::{Entrance, Lane, reads, status, unary};
+use crate::{Entrance, Lane, reads, status};
 
 impl Payments {
     pub(super) async fn finish_in_sandbox(
@@ -53,19 +53,7 @@ impl Payments {
         } else {
             built_in::pay(order, Money::new(&payment.currency, payment.amount))
         };
-        // A provider's reports are the operator's commands, and need no key.
-        let report = domain::command::Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key: IdempotencyKey(0),
-            hash: 0,
-            command,
-        };
-        let mut encoded = Vec::new();
-        record::encode(&report, &mut encoded)
-            .map_err(|error| status::internal(&error.to_string()))?;
-        let answer = unary::ask(&partners.gateway, sale, encoded, until, None).await;
-        status::of_answer(answer, partners.wall.now_ms())?;
+        report(partners, sale, command, until).await?;
         self.read(own, reader, until).await
     }
 }

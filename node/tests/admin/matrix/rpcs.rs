@@ -180,7 +180,8 @@ impl Row for Rpc {
                     .expect("begins");
                 of_event!(FinishTestPaymentRequest, order_id: payment.order_id)
             }
-            "get_payment" => {
+            // Their requests have the same fields.
+            "get_payment" | "abandon_payment" => {
                 let payment = payment();
                 house
                     .as_shop("start_payment", payment.clone())

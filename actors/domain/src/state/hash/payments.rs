@@ -20,7 +20,11 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut Words) {
         lapsed,
         charges,
         deal,
+        details,
     } = payment;
+    if let Some(details) = details {
+        details.put(&mut words.buffer);
+    }
     if let Some(deal) = deal {
         deal.put(&mut words.buffer);
     }

@@ -1,0 +1,90 @@
+//! `NotePayment`: what has happened to an open payment, short of money. A note that comes too late changes nothing.
+
+use super::service::{Served, served, short};
+use crate::after_sale::TEXT_MAX;
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::orders::{Payment, Stage};
+use crate::price::Word;
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PaymentNote {
+    /// The buyer has finished, and the money is on its way.
+    Pending,
+    /// The provider did not take the money. If that is final, `ClosePayment` follows.
+    Refused { reason: String },
+    /// The buyer wants to pay for the hold in another way. Money that still arrives is refunded.
+    Abandoned,
+}
+
+stored!(PaymentNote: 1 Pending, 2 Refused { reason }, 3 Abandoned);
+
+impl PaymentNote {
+    /// Shortens a provider's reason, and drops email addresses from it, because an erasure would not find them.
+    pub fn refused(reason: &str) -> PaymentNote {
+        let words = reason.split_whitespace().filter(|word| !word.contains('@'));
+        let mut reason = Vec::from_iter(words).join(" ");
+        while reason.len() > TEXT_MAX {
+            reason.pop();
+        }
+        PaymentNote::Refused { reason }
+    }
+}
+
+impl Sale {
+    pub(super) fn note_payment(
+        &mut self,
+        (order, provider): (OrderId, Word),
+        note: &PaymentNote,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        if let PaymentNote::Refused { reason } = note {
+            short([reason])?;
+        }
+        let is_meant = |it: &&Payment| {
+            it.is_open
+                && it.provider == provider
+                && it.stage != Stage::Paid
+                && it.transfer().is_none()
+        };
+        let Some(payment) = self.payment(order).filter(is_meant).cloned() else {
+            return served();
+        };
+
+        self.changing = true;
+        match note {
+            PaymentNote::Refused { reason } => self.change_payment(order, |it| {
+                it.details
+                    .get_or_insert_default()
+                    .refusal
+                    .clone_from(reason);
+            }),
+            PaymentNote::Pending if !payment.is_pending() => self.note_pending(&payment, changes),
+            PaymentNote::Abandoned if payment.stage == Stage::Awaiting && !payment.is_pending() => {
+                self.change_payment(order, |it| it.stage = Stage::Over);
+                self.drop_if_abandoned(order);
+            }
+            PaymentNote::Pending | PaymentNote::Abandoned => {}
+        }
+        served()
+    }
+
+    fn note_pending(&mut self, payment: &Payment, changes: &mut Vec<Change>) {
+        // A buyer may finish just as the hold expires.
+        let is_kept = self.now_ms < payment.keep_until_ms()
+            && match &payment.lapsed {
+                Some(lapsed) => self.hold_again(payment, lapsed, changes).is_some(),
+                None => payment.stage == Stage::Awaiting,
+            };
+        self.change_payment(payment.order, |it| {
+            it.details.get_or_insert_default().is_pending = true;
+            if is_kept {
+                (it.stage, it.lapsed) = (Stage::Awaiting, None);
+            }
+        });
+        if is_kept {
+            self.start_wait(payment.order, None, changes);
+        }
+    }
+}

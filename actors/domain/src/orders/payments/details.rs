@@ -1,0 +1,180 @@
+//! What only some payments have: a provider's refusal, or the terms on which they may take days.
+//!
+//! A slow payment is `Stage::Awaiting` like any other. Its hold just has a much later deadline.
+
+use std::sync::Arc;
+
+use sha2::{Digest as _, Sha256};
+
+use super::{Payment, Payments, Stage};
+use crate::ids::OrderId;
+use crate::payment_reference::PaymentReference;
+use crate::policy::BankAccount;
+use crate::price::sum;
+
+/// Exists from log level 3 on. Times are log time, in Unix milliseconds.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PaymentDetails {
+    /// The provider's latest reason for not taking the money, with its request ID.
+    pub refusal: String,
+    /// The money is on its way.
+    pub is_pending: bool,
+    /// Pending money keeps the seats until then. 0 if the organiser does not wait for it.
+    pub keep_until_ms: u64,
+    pub wait: Wait,
+    pub transfer: Option<BankTransfer>,
+}
+
+/// The progress of the wait for a slow payment.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Wait {
+    #[default]
+    NotStarted,
+    /// It lasts until the buyer has been told the outcome.
+    Running {
+        remind_at_ms: Option<u64>,
+    },
+    Ended {
+        at_ms: u64,
+    },
+}
+
+/// The instructions that a buyer was given, and the money that followed them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BankTransfer {
+    pub account: Arc<BankAccount>,
+    /// An ISO 11649 creditor reference, without spaces.
+    pub reference: String,
+    /// The buyer's deadline.
+    pub due_ms: u64,
+    /// Each line of a bank statement in the order's currency, with its amount.
+    pub bookings: Vec<(PaymentReference, i64)>,
+}
+
+stored!(PaymentDetails: refusal is_pending keep_until_ms wait transfer);
+stored!(Wait: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
+stored!(BankTransfer: account reference due_ms bookings);
+
+/// Returns the ISO 7064 remainder of an IBAN or a creditor reference, which is 1 if its check digits are right.
+pub fn mod_97(text: &str) -> Option<u32> {
+    let (front, rest) = text.split_at_checked(4)?;
+    let mut characters = rest.chars().chain(front.chars());
+    characters.try_fold(0_u32, |remainder, character| {
+        let value = character.to_digit(36)?;
+        let shifted = remainder.wrapping_mul(if value < 10 { 10 } else { 100 });
+        Some(shifted.wrapping_add(value) % 97)
+    })
+}
+
+impl BankTransfer {
+    /// Derives a reference of 54 bits. The seed makes it differ between events that share an account.
+    pub(crate) fn new_reference(seed: u64, order: OrderId, at_ms: u64) -> String {
+        /// None of these looks like another in handwriting.
+        const ALPHABET: &[u8; 23] = b"34679ACDEFHJKMNPRTUVWXY";
+        let hash = Sha256::new_with_prefix(seed.to_le_bytes())
+            .chain_update(order.0.to_le_bytes())
+            .chain_update(at_ms.to_le_bytes())
+            .finalize();
+        let character = |byte: &u8| Some(char::from(*ALPHABET.get(usize::from(*byte % 23))?));
+        let body: String = hash.iter().take(12).filter_map(character).collect();
+        let check = 98_u32.wrapping_sub(mod_97(&format!("RF00{body}")).unwrap_or(0));
+        format!("RF{check:02}{body}")
+    }
+}
+
+impl Payment {
+    /// The provider name under which buyers pay into the organiser's bank account.
+    pub const BANK_TRANSFER: &'static str = "bank-transfer";
+
+    /// Returns whether the provider may offer methods that take days. This never changes during a payment.
+    pub fn allows_slow(&self) -> bool {
+        self.keep_until_ms() > 0
+    }
+
+    /// Returns whether money is on its way, even if no seats wait for it.
+    pub fn is_pending(&self) -> bool {
+        self.is_open && self.details.as_ref().is_some_and(|it| it.is_pending)
+    }
+
+    /// Returns whether seats are being kept for slow money.
+    pub fn is_processing(&self) -> bool {
+        self.stage == Stage::Awaiting && self.was_processing()
+    }
+
+    pub fn was_processing(&self) -> bool {
+        self.wait() != Wait::NotStarted
+    }
+
+    /// Returns the provider's reason for refusing the payment, or an empty text.
+    pub fn refusal(&self) -> &str {
+        self.details.as_ref().map_or("", |it| &it.refusal)
+    }
+
+    pub fn transfer(&self) -> Option<&BankTransfer> {
+        self.details.as_ref()?.transfer.as_ref()
+    }
+
+    /// Returns the money in the order's currency that has arrived and does not go back.
+    pub fn received(&self) -> i64 {
+        let charges = self.charges.iter();
+        let own = charges.filter(|it| it.money.currency == self.money.currency);
+        sum(own.map(|it| {
+            it.money
+                .amount
+                .saturating_sub(sum([it.owed(), it.refunded()]))
+        }))
+    }
+
+    /// Returns the deadline that the buyer of a slow payment is told.
+    pub fn slow_deadline_ms(&self) -> u64 {
+        self.transfer().map_or(self.keep_until_ms(), |it| it.due_ms)
+    }
+
+    pub fn keep_until_ms(&self) -> u64 {
+        self.details.as_ref().map_or(0, |it| it.keep_until_ms)
+    }
+
+    pub(crate) fn wait(&self) -> Wait {
+        self.details.as_ref().map_or(Wait::NotStarted, |it| it.wait)
+    }
+
+    /// Returns when a running wait needs `SweepOrders` next.
+    pub(super) fn sweep_at_ms(&self) -> Option<u64> {
+        match (self.wait(), self.stage) {
+            (Wait::Running { remind_at_ms }, Stage::Awaiting) => remind_at_ms.or(Some(u64::MAX)),
+            (Wait::Running { .. }, _) => Some(0),
+            _ => None,
+        }
+    }
+
+    pub(super) fn has_sound_details(&self) -> bool {
+        let is_open_in_vain = self.is_open && self.stage != Stage::Awaiting;
+        (self.allows_slow() || !self.was_processing())
+            && (self.transfer().is_none() || self.was_processing() && !is_open_in_vain)
+    }
+}
+
+impl Payments {
+    /// Returns a slow payment that needs `SweepOrders` at this time.
+    pub(crate) fn slow_due(&self, now_ms: u64) -> Option<&Payment> {
+        let (_, order) = self.slow.first().filter(|(at_ms, _)| *at_ms <= now_ms)?;
+        self.get(*order)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn check_digits_follow_the_standards() {
+        assert_eq!(mod_97("RF18539007547034"), Some(1));
+        assert_eq!(mod_97("GB82WEST12345698765432"), Some(1));
+        assert_ne!(mod_97("GB82WEST12345698765423"), Some(1));
+        for order in (0..200).map(OrderId) {
+            let reference = BankTransfer::new_reference(1, order, 0);
+            assert_eq!((reference.len(), mod_97(&reference)), (16, Some(1)));
+            assert_ne!(reference, BankTransfer::new_reference(2, order, 0));
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! Keeps seats for bank debits and bank transfers, and notifies the buyer as the wait starts, runs out and ends.
+
+use std::sync::Arc;
+
+use crate::after_sale::{EventStatus, OutboxEntry, OutboxTopic, SlowStage};
+use crate::change::Change;
+use crate::hold::Hold;
+use crate::ids::OrderId;
+use crate::orders::{
+    BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, Wait,
+};
+use crate::policy::BankTransferPolicy;
+use crate::price::Word;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{Kept, Origin};
+
+/// A buyer whose debit has failed has at most this long to pay in another way.
+const RETRY_MS: u64 = 86_400_000;
+
+impl Sale {
+    /// Returns the terms of a bank transfer, if one can start now for some of the event's tickets.
+    pub fn bank_transfer_offer(&self, now_ms: u64) -> Option<&BankTransferPolicy> {
+        let terms = self.policy().bank_transfer.as_ref()?;
+        let slots = self.inventory().slots.iter().map(|slot| slot.starts_ms);
+        let starts_ms = slots.max().unwrap_or_else(|| self.section_starts_ms(0));
+        let until_ms = now_ms.saturating_add(terms.keep_ms());
+        (until_ms <= self.latest_wait_ms(starts_ms, now_ms)).then_some(terms)
+    }
+
+    /// Returns the bank transfers in every state, in no particular order.
+    pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
+        let all = self.orders.payments().into_iter().flat_map(Payments::all);
+        all.filter(|payment| payment.transfer().is_some())
+    }
+
+    /// Returns the payment that an `OutboxTopic::SlowPayment` is about.
+    pub fn slow_payment_of(&self, entry: OutboxEntry) -> Option<&Payment> {
+        let OutboxTopic::SlowPayment { order, .. } = entry.what else {
+            return None;
+        };
+        self.payment(OrderId(u128::from_be_bytes(order)))
+    }
+
+    /// Returns the contact for such an entry with its number in the vault, unless the message is no longer true.
+    pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &Kept)> {
+        let payment = self.slow_payment_of(entry)?;
+        let OutboxTopic::SlowPayment { stage, .. } = entry.what else {
+            return None;
+        };
+        let is_true = match stage {
+            SlowStage::Started | SlowStage::Reminder | SlowStage::Underpaid => {
+                payment.is_processing() && self.desk().fate != EventStatus::Cancelled
+            }
+            SlowStage::Failed | SlowStage::Lapsed | SlowStage::Cancelled => true,
+        };
+        let mut entries = self.vault.checkouts(payment.order..=payment.order);
+        let (_, number, kept) = entries.find(|(_, _, kept)| {
+            kept.partner == payment.partner
+                && matches!(kept.origin, Origin::Checkout { place: None, .. })
+        })?;
+        is_true.then_some((number, kept))
+    }
+
+    /// Money has to arrive before the start or, for an event that is running, before its end.
+    fn latest_wait_ms(&self, starts_ms: u64, now_ms: u64) -> u64 {
+        if starts_ms > now_ms {
+            starts_ms
+        } else {
+            self.event_ends_ms().unwrap_or(u64::MAX)
+        }
+    }
+
+    /// Returns the end of a wait that starts now, if the hold's tickets are still of use then.
+    fn end_of_wait(&self, hold: &Hold, wait_ms: u64) -> Option<u64> {
+        let until_ms = self.now_ms.saturating_add(wait_ms);
+        let is_in_time =
+            |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
+        let can_wait = wait_ms > 0
+            && u32::try_from(until_ms.saturating_sub(hold.placed_at_ms)).is_ok()
+            && hold
+                .seats
+                .as_slice()
+                .iter()
+                .all(|run| is_in_time(run.section))
+            && self.check_checkout_at(hold, until_ms).is_ok();
+        can_wait.then_some(until_ms)
+    }
+
+    /// Decides whether a new payment may be slow. Other deals than vouchers would tie up tickets or events beyond the hold.
+    pub(crate) fn check_slow(
+        &self,
+        (order, hold): (OrderId, &Hold),
+        provider: Word,
+        deal: Option<&Deal>,
+    ) -> Result<Option<Box<PaymentDetails>>, Rejection> {
+        let is_plain = matches!(deal, None | Some(Deal::Voucher { .. }));
+        let end = |wait_ms| self.end_of_wait(hold, wait_ms).filter(|_| is_plain);
+        let details = |keep_until_ms, transfer| {
+            Box::new(PaymentDetails {
+                keep_until_ms,
+                transfer,
+                ..PaymentDetails::default()
+            })
+        };
+        if self.level < 3 {
+            return Ok(None);
+        }
+        if !provider.is(Payment::BANK_TRANSFER) {
+            // One failed debit after another must not keep the seats for ever.
+            let until_ms = end(self.policy().slow_payment_ms);
+            let until_ms = until_ms.filter(|_| !self.seating.is_overlong(hold));
+            return Ok(until_ms.map(|until_ms| details(until_ms, None)));
+        }
+        let terms = self.policy().bank_transfer.as_ref();
+        let offered = terms.and_then(|terms| Some((terms, end(terms.keep_ms())?)));
+        let (terms, until_ms) = offered.ok_or(Rejection::BankTransferNotOffered)?;
+        let transfer = BankTransfer {
+            account: Arc::clone(&terms.account),
+            reference: BankTransfer::new_reference(self.hash_seed, order, self.now_ms),
+            due_ms: self.now_ms.saturating_add(terms.within_ms),
+            bookings: Vec::new(),
+        };
+        Ok(Some(details(until_ms, Some(transfer))))
+    }
+
+    /// Gives a new payment the result of `check_slow`. A bank transfer is processing from the start.
+    pub(crate) fn allow_slow(
+        &mut self,
+        order: OrderId,
+        details: Option<Box<PaymentDetails>>,
+        changes: &mut Vec<Change>,
+    ) {
+        let Some(details) = details else {
+            return;
+        };
+        let due_ms = details.transfer.as_ref().map(|it| it.due_ms);
+        self.change_payment(order, |payment| payment.details = Some(details));
+        if let Some((due_ms, terms)) = due_ms.zip(self.policy().bank_transfer.as_ref()) {
+            let before_ms = terms.remind_before_ms;
+            let remind_at_ms = (before_ms > 0).then_some(due_ms.saturating_sub(before_ms));
+            self.start_wait(order, remind_at_ms, changes);
+        }
+    }
+
+    pub(crate) fn start_wait(
+        &mut self,
+        order: OrderId,
+        remind_at_ms: Option<u64>,
+        changes: &mut Vec<Change>,
+    ) {
+        let Some(payment) = self.payment(order) else {
+            return;
+        };
+        let until_ms = payment.keep_until_ms();
+        if let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) {
+            self.move_deadline(held, until_ms, changes);
+            self.set_wait(order, Wait::Running { remind_at_ms });
+            self.notify_payer(order, SlowStage::Started);
+        }
+    }
+
+    /// Draws the consequences of a provider's report. `was_processing` is the payment's state before that report.
+    pub(crate) fn after_report(
+        &mut self,
+        order: OrderId,
+        was_processing: bool,
+        changes: &mut Vec<Change>,
+    ) {
+        let Some(payment) = self.payment(order).filter(|_| self.level >= 3) else {
+            return;
+        };
+        if payment.stage == Stage::Paid {
+            return self.end_wait(order, None);
+        }
+        if !payment.is_open && payment.lapsed.is_some() {
+            return self.change_payment(order, |payment| payment.lapsed = None);
+        }
+        if !was_processing || payment.is_processing() {
+            return;
+        }
+        let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) else {
+            return;
+        };
+        if payment.charges.is_empty() && payment.transfer().is_none() {
+            let until_ms = self.now_ms.saturating_add(RETRY_MS);
+            let until_ms = until_ms.min(held.hold().deadline_ms);
+            self.move_deadline(held, until_ms, changes);
+            self.end_wait(order, Some(SlowStage::Failed));
+        } else {
+            // Money came and bought nothing. Providers' reports do not free seats themselves.
+            self.move_deadline(held, self.now_ms.saturating_add(1), changes);
+        }
+    }
+
+    /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
+    pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
+        let is_cancelled = self.desk().fate == EventStatus::Cancelled;
+        let now_ms = if is_cancelled { u64::MAX } else { now_ms };
+        self.orders.payments()?.slow_due(now_ms)
+    }
+
+    pub(crate) fn sweep_slow_payments(&mut self, most: u32, changes: &mut Vec<Change>) {
+        for _ in 0..most {
+            let Some(payment) = self.slow_payment_due(self.now_ms) else {
+                return;
+            };
+            let (order, is_processing) = (payment.order, payment.is_processing());
+            if self.desk().fate == EventStatus::Cancelled {
+                if is_processing
+                    && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner)
+                {
+                    self.release_held(held, changes);
+                }
+                self.end_wait(order, Some(SlowStage::Cancelled));
+            } else if is_processing {
+                self.set_wait(order, Wait::Running { remind_at_ms: None });
+                self.notify_payer(order, SlowStage::Reminder);
+            } else {
+                self.end_wait(order, Some(SlowStage::Lapsed));
+            }
+        }
+    }
+
+    /// Ends a running wait. Instalments that did not reach the price are owed back.
+    fn end_wait(&mut self, order: OrderId, notice: Option<SlowStage>) {
+        let payment = self.payment(order);
+        let Some(payment) = payment.filter(|it| matches!(it.wait(), Wait::Running { .. })) else {
+            return;
+        };
+        if let Some((name, money)) = payment.instalments() {
+            self.keep_booking(order, &name, (money, ChargeDisposition::Owed));
+        }
+        self.set_wait(order, Wait::Ended { at_ms: self.now_ms });
+        if let Some(stage) = notice {
+            self.notify_payer(order, stage);
+        }
+    }
+
+    fn set_wait(&mut self, order: OrderId, wait: Wait) {
+        self.change_payment(order, |it| it.details.get_or_insert_default().wait = wait);
+    }
+
+    pub(crate) fn change_payment(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
+        if let Ok(payments) = self.orders.payments_mut() {
+            payments.change(order, change);
+        }
+    }
+
+    pub(crate) fn notify_payer(&mut self, order: OrderId, stage: SlowStage) {
+        if self.vault.checkouts(order..=order).next().is_some() {
+            let order = order.0.to_be_bytes();
+            let topic = OutboxTopic::SlowPayment { order, stage };
+            self.after_sale.tell(self.now_ms, u32::MAX, topic);
+        }
+    }
+}

@@ -1,0 +1,341 @@
+//! Bank debits, bank transfers, and payments that end while their hold lives on.
+
+use domain::after_sale::SlowStage::{self, *};
+use domain::after_sale::{Deal, OutboxTopic};
+use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
+use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use domain::price::Word;
+use domain::rejection::Rejection;
+use domain::{Charge, ChargeName, Money, Payment, PaymentNote};
+
+use crate::policy::contacts::{email, to_guests};
+use crate::policy::shop::{DAY_MS, Dice, PRICES, START_MS, Shop, charge, read};
+
+const POLICY: &str = "post = 'mail'
+slow_payments = { keep_seats = '10 days' }
+[bank_transfer]
+account_holder = 'Theater am Fluss'
+iban = 'de89 3704 0044 0532 0130 00'
+pay_within = '7 days'
+remind_before = '2 days'
+grace = '1 day'";
+const CARD: &str = "bank";
+const TRANSFER: &str = Payment::BANK_TRANSFER;
+const PRICE: i64 = 11_000;
+
+fn word(text: &str) -> Word {
+    Word::new(text).unwrap()
+}
+
+fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
+    let (order, provider) = (OrderId(shop.fresh()), word(provider));
+    shop.serve(Service::DescribeCheckout {
+        order,
+        hold: Some(hold),
+        contact: Some(email("Ada")),
+        holders: Vec::new(),
+        group: 0,
+    })?;
+    shop.ask(Command::StartPayment {
+        hold,
+        order,
+        provider,
+    })
+    .map(|()| order)
+}
+
+fn checkout(policy: &str, provider: &str) -> (Shop, HoldId, OrderId) {
+    let mut shop = Shop::new(policy);
+    let hold = shop.hold(0, 1, "");
+    let order = start(&mut shop, hold, provider).unwrap();
+    assert_eq!(payment(&shop, order).money.amount, PRICE);
+    (shop, hold, order)
+}
+
+fn payment(shop: &Shop, order: OrderId) -> &Payment {
+    shop.sale.payment(order).unwrap()
+}
+
+fn note(shop: &mut Shop, order: OrderId, note: PaymentNote) {
+    let provider = charge().provider;
+    shop.serve(Service::NotePayment {
+        order,
+        provider,
+        note,
+    })
+    .unwrap();
+}
+
+fn close(shop: &mut Shop, order: OrderId) {
+    let provider = charge().provider;
+    shop.ask(Command::ClosePayment { order, provider }).unwrap();
+}
+
+fn book(shop: &mut Shop, order: OrderId, line: &str, money: Money) {
+    let reference = PaymentReference::new(line.as_bytes()).unwrap();
+    let charge = Box::new(ChargeName {
+        provider: word(TRANSFER),
+        reference,
+    });
+    shop.ask(Command::RecordCharge {
+        order,
+        charge,
+        money,
+        is_open: false,
+    })
+    .unwrap();
+}
+
+fn euros(amount: i64) -> Money {
+    Money::new("EUR", amount)
+}
+
+/// Lets time pass, and does what the leader does.
+fn pass(shop: &mut Shop, days: u64) {
+    shop.now_ms += days * DAY_MS;
+    shop.ask(Command::ExpireHolds).unwrap();
+    let (orders, _) = shop.sale.abandoned_checkouts(OrderId(0), shop.now_ms);
+    shop.serve(Service::DropCheckouts { orders }).unwrap();
+    if shop.sale.is_sweep_due(shop.now_ms) {
+        assert!(shop.sale.has_errands());
+        shop.serve(Service::SweepOrders).unwrap();
+    }
+    assert!(!shop.sale.is_sweep_due(shop.now_ms));
+}
+
+/// Returns the messages that would be sent now.
+fn messages(shop: &Shop) -> Vec<SlowStage> {
+    let stage = |(topic, _)| match topic {
+        OutboxTopic::SlowPayment { stage, .. } => Some(stage),
+        _ => None,
+    };
+    to_guests(&shop.sale)
+        .into_iter()
+        .filter_map(stage)
+        .collect()
+}
+
+/// Returns whether the order has tickets, and how much is owed back.
+fn outcome(shop: &Shop, order: OrderId) -> (bool, i64) {
+    let owed = payment(shop, order).charges.iter().map(Charge::owed).sum();
+    (shop.sale.tickets(order).is_ok(), owed)
+}
+
+#[test]
+fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
+    for delay in [0, 1] {
+        let (mut shop, hold, order) = checkout(POLICY, CARD);
+        // The terms of the checkout hold.
+        shop.set_policy("post = 'mail'");
+        pass(&mut shop, delay);
+        for what in [
+            PaymentNote::Pending,
+            PaymentNote::Pending,
+            PaymentNote::Abandoned,
+        ] {
+            note(&mut shop, order, what);
+        }
+        pass(&mut shop, 8);
+        assert!(shop.sale.hold(hold).is_some() && payment(&shop, order).is_processing());
+        assert_eq!(messages(&shop), [Started]);
+        shop.ask(Command::CloseSale).unwrap();
+        shop.pay(order);
+        assert_eq!(outcome(&shop, order), (true, 0));
+        assert_eq!(shop.sale.contact(order), Some(&email("Ada")));
+    }
+}
+
+#[test]
+fn debit_keeps_seats_no_longer_than_the_organiser_allows() {
+    for (policy, days) in [("", 1), (POLICY, 10)] {
+        let (mut shop, hold, order) = checkout(policy, CARD);
+        assert_eq!(payment(&shop, order).allows_slow(), days > 1);
+        note(&mut shop, order, PaymentNote::Pending);
+        pass(&mut shop, days);
+        assert!(shop.sale.hold(hold).is_none() && payment(&shop, order).is_pending());
+        shop.pay(order);
+        assert_eq!(outcome(&shop, order), (true, 0));
+    }
+}
+
+#[test]
+fn failed_debit_leaves_a_day_for_another_method() {
+    let (mut shop, hold, order) = checkout(POLICY, CARD);
+    note(&mut shop, order, PaymentNote::Pending);
+    pass(&mut shop, 3);
+    note(
+        &mut shop,
+        order,
+        PaymentNote::refused("no funds ada@example.org (req_1)"),
+    );
+    close(&mut shop, order);
+    note(&mut shop, order, PaymentNote::Pending);
+    assert_eq!(payment(&shop, order).refusal(), "no funds (req_1)");
+    assert_eq!(
+        shop.sale.hold(hold).unwrap().deadline_ms,
+        shop.now_ms + DAY_MS
+    );
+    assert_eq!(messages(&shop), [Failed]);
+    let second = start(&mut shop, hold, CARD).unwrap();
+    assert!(!payment(&shop, second).allows_slow());
+    shop.pay(second);
+    assert_eq!(outcome(&shop, second), (true, 0));
+}
+
+#[test]
+fn abandoned_payment_cannot_take_the_hold_from_the_next() {
+    let (mut shop, hold, first) = checkout(POLICY, CARD);
+    note(&mut shop, first, PaymentNote::Abandoned);
+    let second = start(&mut shop, hold, TRANSFER).unwrap();
+    note(&mut shop, first, PaymentNote::Pending);
+    shop.pay(first);
+    pass(&mut shop, 3);
+    book(&mut shop, second, "a", euros(PRICE));
+    assert_eq!(
+        [first, second].map(|it| outcome(&shop, it)),
+        [(false, PRICE), (true, 0)]
+    );
+}
+
+#[test]
+fn closed_payment_is_final_from_level_3() {
+    for (level, expected) in [(2, (true, 0)), (3, (false, PRICE))] {
+        let mut shop = Shop::at_level(2, PRICES, "");
+        let order = shop.begin(1, "");
+        shop.now_ms += DAY_MS;
+        close(&mut shop, order);
+        shop.sale.raise_level(level);
+        shop.pay(order);
+        assert_eq!(outcome(&shop, order), expected);
+    }
+}
+
+#[test]
+fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
+    let (mut shop, hold, order) = checkout(POLICY, TRANSFER);
+    assert_eq!(
+        payment(&shop, order).slow_deadline_ms(),
+        shop.now_ms + 7 * DAY_MS
+    );
+    assert_eq!(shop.sale.payments_due(u64::MAX, 9, |_, _| true), []);
+    pass(&mut shop, 4);
+    book(&mut shop, order, "part", euros(1_000));
+    assert_eq!(messages(&shop), [Started, Underpaid]);
+    for _ in 5..=7 {
+        pass(&mut shop, 1);
+        assert_eq!(messages(&shop), [Started, Underpaid, Reminder]);
+    }
+    pass(&mut shop, 1);
+    assert!(shop.sale.hold(hold).is_none() && !payment(&shop, order).is_open);
+    assert_eq!(
+        (messages(&shop), outcome(&shop, order)),
+        (vec![Lapsed], (false, 1_000))
+    );
+    book(&mut shop, order, "late", euros(PRICE));
+    pass(&mut shop, 3);
+    assert_eq!(
+        (outcome(&shop, order), shop.sale.vault().held()),
+        ((false, PRICE + 1_000), 0)
+    );
+}
+
+#[test]
+fn bookings_add_up_once_and_the_excess_is_owed_back() {
+    let mut dice = Dice(1);
+    for _ in 0..40 {
+        let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+        book(&mut shop, order, "francs", Money::new("CHF", PRICE));
+        let mut amounts = Vec::new();
+        for _ in 0..4 {
+            amounts.push([1, PRICE / 2, PRICE - 1, PRICE, PRICE + 1][dice.below(5)]);
+            // Each statement repeats the earlier lines.
+            for (line, amount) in amounts.iter().enumerate() {
+                book(&mut shop, order, &line.to_string(), euros(*amount));
+            }
+            let total: i64 = amounts.iter().sum();
+            assert_eq!(
+                outcome(&shop, order),
+                (total >= PRICE, 0.max(total - PRICE)),
+                "{amounts:?}"
+            );
+            assert_eq!(payment(&shop, order).received(), total.min(PRICE));
+        }
+    }
+}
+
+#[test]
+fn cancelled_event_ends_every_wait() {
+    for provider in [CARD, TRANSFER] {
+        let (mut shop, hold, order) = checkout(POLICY, provider);
+        note(&mut shop, order, PaymentNote::Pending);
+        shop.serve(Service::CancelEvent).unwrap();
+        pass(&mut shop, 0);
+        assert_eq!(
+            (messages(&shop), shop.sale.hold(hold)),
+            (vec![Cancelled], None)
+        );
+        book(&mut shop, order, "a", euros(PRICE));
+        assert_eq!(outcome(&shop, order), (false, PRICE));
+    }
+}
+
+#[test]
+fn nothing_slow_is_offered_for_deals_or_shortly_before_the_event() {
+    let refused = Some(Rejection::BankTransferNotOffered);
+    let mut shop = Shop::new(POLICY);
+    let (old, hold) = (shop.buy(1, ""), shop.hold(1, 1, ""));
+    let (order, provider) = (OrderId(shop.fresh()), word(TRANSFER));
+    let deal = Deal::Exchange {
+        old,
+        places: Vec::new(),
+    };
+    let ask = MakeDeal {
+        order,
+        hold,
+        buyer: BuyerId(1),
+        deal,
+        payer: Payer::Provider { provider },
+    };
+    assert_eq!(shop.serve(Service::MakeDeal { ask }).err(), refused);
+    let (hold, parts) = (
+        shop.hold(0, 1, ""),
+        vec![(SaleId(1), PRICE), (SaleId(2), 1)],
+    );
+    assert_eq!(
+        shop.serve(Service::PaySeason {
+            hold,
+            order,
+            parts,
+            provider
+        })
+        .err(),
+        refused
+    );
+
+    shop.now_ms = START_MS - 8 * DAY_MS + 1;
+    let offered = [1, 0].map(|ago| shop.sale.bank_transfer_offer(shop.now_ms - ago).is_some());
+    assert_eq!(offered, [true, false]);
+    let hold = shop.hold(0, 1, "");
+    assert_eq!(start(&mut shop, hold, TRANSFER).err(), refused);
+    let order = start(&mut shop, hold, CARD).unwrap();
+    assert!(!payment(&shop, order).allows_slow());
+}
+
+#[test]
+fn mistakes_in_the_settings_are_explained() {
+    assert_eq!(
+        read(POLICY).unwrap().bank_transfer.unwrap().account.iban,
+        "DE89370400440532013000"
+    );
+    for (right, wrong, advice) in [
+        ("0532", "0523", "not a valid IBAN"),
+        ("de89", "dé€9", "not a valid IBAN"),
+        ("2 days", "7 days", "shorter than pay_within"),
+        ("10 days", "46 days", "at most 45 days"),
+        ("grace = '1 day'", "bic = 'X'", "8 or 11"),
+        ("post = 'mail'", "statement_descriptor = 'A*B'", "22 ASCII"),
+    ] {
+        let faults = read(&POLICY.replace(right, wrong)).unwrap_err().to_string();
+        assert!(faults.contains(advice), "{faults}");
+    }
+}
