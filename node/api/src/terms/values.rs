@@ -91,9 +91,10 @@ impl<'a> Notation<'a> {
             (["prices", _], Value::String(price)) if price.len() <= PRICE_BYTES_MAX => {
                 Map::from_iter(self.types.1.iter().map(|id| (id.clone(), json!(price)))).into()
             }
-            (["returns"] | ["returns", "exchange"], Value::Array(mut rows)) if rows.len() == 1 => {
-                rows.remove(0)
-            }
+            (
+                ["returns" | "slow_payments" | "bank_transfer"] | ["returns", "exchange"],
+                Value::Array(mut rows),
+            ) if rows.len() == 1 => rows.remove(0),
             (_, value) if is_list(path) && !value.is_array() => json!([value]),
             (_, value) => value,
         }

@@ -15,7 +15,7 @@ import { newEventLink } from "./catalogue.js";
 const ROWS_MAX = 6;
 
 /** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
-const DEALT_WITH = { unmatched_money: "/reports?report=settlement", refunds_owed: "/reports?report=settlement", unpaid_debts: "/reports?report=settlement",
+const DEALT_WITH = { unmatched_money: "/payments", refunds_owed: "/payments", unpaid_debts: "/reports?report=settlement",
   unusual_orders: "/orders", post_set_aside: "/orders", room_shut: "/queue" };
 
 /** @param {Api["Attention"]} attention @param {Api["NodeView"][]} nodes */

@@ -7,6 +7,7 @@ import { buyer } from "../order/buyer.js";
 import { printButtons } from "../order/print.js";
 import { ticketActions } from "../order/ticket-actions.js";
 import { timeline } from "../order/timeline.js";
+import { orderCharges } from "../payments/charges.js";
 import { refundButtons } from "../refund.js";
 import { STATE_TONES, records, table } from "../table.js";
 import { has, moment, money, seatName, t, word } from "../text.js";
@@ -51,8 +52,8 @@ export async function open(page) {
   const [order, tariff, rows] = await Promise.all([get(path, signal), get(`${page.path}/tariff`, signal), get(listed, signal)]);
   const row = records(rows).find(({ order_id }) => order_id === order.order_id) ?? {};
   const view = { page, path, order, tariff };
-  const [owed, refunds, list, history] = await Promise.all([
-    refundOwed(view), refundButtons(view), ticketList(view, row.places ?? ""), timeline(view, row.partner === "house" ? t("house") : row.partner),
+  const [owed, charges, refunds, list, history] = await Promise.all([
+    refundOwed(view), orderCharges(view), refundButtons(view), ticketList(view, row.places ?? ""), timeline(view, row.partner === "house" ? t("house") : row.partner),
   ]);
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }), icon: "receipt", hint: moment(row.placed_at, page.zone),
@@ -64,6 +65,7 @@ export async function open(page) {
     h("div", { class: "split" },
       h("div", { class: "stack" },
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
+        charges,
         panel({ title: t("column.tickets"), icon: "ticket" },
           page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })), list)),
       h("div", { class: "stack" }, buyer(view, row), history.element)),

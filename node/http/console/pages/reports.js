@@ -1,4 +1,4 @@
-// An event's reports, each with its curve, its table and its files; and the money that somebody has to look at.
+// An event's reports, each with its curve, its table and its files, and the debts to buyers.
 
 import { get, send, withQuery } from "../api.js";
 import { ask, notify, problemBox, submit } from "../ask.js";
@@ -28,20 +28,10 @@ function picture(name, report) {
 }
 
 /** @param {Page} page */
-async function moneyToLookAt({ path, signal, may, reload }) {
-  /** @type {[Api["Payments"], Api["Tariff"]]} */
-  const [{ payments }, tariff] = await Promise.all([get(`${path}/payments`, signal), get(`${path}/tariff`, signal)]);
+function closePeriod({ path, reload }) {
   const done = () => (notify(t("done")), reload());
-  const rows = payments.flatMap(({ order_id, provider, charges }) => charges.filter(({ state }) => state === "unmatched" || state === "refund due").map((one) => {
-    // The decimals of another currency than the event's are not known here.
-    const amount = one.currency === tariff.currency ? money(one.amount, tariff) : t("money.minor", { amount: one.amount, currency: one.currency });
-    const refund = () => ask(t("money.refund"), quiet(`${provider}: ${one.charge}`),
-      (_, key) => send("POST", `${path}/payments/${order_id}/refund`, { charge: one.charge }, key).then(done), submit(`${t("money.refund")} ${amount}`, "danger"));
-    return [`${provider}: ${one.charge}`, t(`money.${one.state}`), amount, one.state === "unmatched" && may("money:refund") && button(t("money.refund"), refund)];
-  }));
   const close = () => ask(t("money.close"), quiet(t("money.close.hint")), (_, key) => send("POST", `${path}/books/close`, {}, key).then(done), submit(t("money.close"), "danger"));
-  return card(t("money"), rows.length ? table(t("money"), [t("money.charge"), t("column.state"), `#${t("column.amount")}`, ""], rows) : quiet(t("money.calm")),
-    may("money:book") && bar(button(t("money.close"), close)));
+  return bar(button(t("money.close"), close));
 }
 
 /** @param {Page} page */
@@ -100,6 +90,6 @@ export async function open(page) {
     chips(t("page.reports"), links),
     card(t(`report.${name}`), quiet(t(`report.${name}.what`)), await shown(page, name).catch((error) => problemBox(error, page.reload))),
     name === "settlement" && await debtsCard(page),
-    name === "settlement" && await moneyToLookAt(page),
+    name === "settlement" && page.may("money:book") && closePeriod(page),
   ];
 }

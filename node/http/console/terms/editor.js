@@ -13,6 +13,7 @@ import { amount, exampleCard } from "./example.js";
 import { feesForm } from "./fees.js";
 import { elementOf, showErrors } from "./fields.js";
 import { filesForm } from "./files.js";
+import { paymentsForm } from "./payments.js";
 import { firstPrices, pricesForm } from "./prices.js";
 import { refundsForm } from "./refunds.js";
 import { windowForm } from "./sales-window.js";
@@ -24,6 +25,7 @@ const TABS = {
   prices: { keys: ["currency", "type", "prices"], form: pricesForm },
   fees: { keys: ["tax", "fee"], form: feesForm },
   codes: { keys: ["rule"], form: discountsForm },
+  payments: { keys: ["statement_descriptor", "slow_payments", "bank_transfer"], form: paymentsForm },
   refunds: { keys: ["returns", "transfer"], form: refundsForm },
   entry: { keys: ["entry", "time_zone"], form: entryForm },
   window: { keys: ["sale_opens_at", "sale_closes_at"], form: windowForm },

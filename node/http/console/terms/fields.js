@@ -204,7 +204,7 @@ export function errorText({ message, path }, kind) {
   if (message.startsWith("`until` must be after")) return t("terms.error.period");
   if (message.startsWith("`before` counts back")) return t("terms.error.start");
   if (kind && message.startsWith('"')) return t(`terms.error.${kind}`);
-  const text = detail(message);
+  const text = detail(message).replace(/\b(pay_within|remind_before|keep_seats|grace|bank_name)\b/g, (key) => `“${t(`terms.key.${key}`)}”`);
   return text[0].toUpperCase() + text.slice(1);
 }
 
