@@ -5,7 +5,9 @@
 
 mod alipay;
 mod config;
+mod known;
 mod paypal;
+mod purchase;
 mod rows;
 mod stripe;
 mod text;
@@ -15,23 +17,43 @@ pub mod wire;
 
 pub use config::{AccountConfig, Secret, Shop};
 pub use jiff::civil::Date;
+pub use purchase::Purchase;
+pub use stripe::{Connect, connected_account};
 
 use crate::PaymentId;
-use crate::sandbox::{Charge, Refund, RefundState, Standing};
+use crate::sandbox::{Charge, OutsideRefund, Refund, RefundState, Standing};
 use crate::signature::Fault;
 use wire::Message;
 
+/// An order number that is never used, for testing credentials.
+const NO_ORDER: &str = "OnsaleCredentialsTest";
+
 pub trait Account: Send + Sync {
     /// Returns where the buyer pays. Calling it again never makes a second payment.
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure>;
+    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
+        self.begin_for(terms, until_s, &Purchase::default())
+    }
+
+    /// Like [`Account::begin`], and tells the provider what is bought.
+    fn begin_for(&self, terms: &Terms, until_s: u64, purchase: &Purchase)
+    -> Result<Begun, Failure>;
+
+    /// Checks the credentials with requests that create nothing.
+    fn test(&self) -> Result<(), Failure>;
 
     /// Returns how a payment stands that is still wanted, and captures money that the buyer has only approved.
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure>;
 
-    /// Ends a payment that nobody waits for, and returns what was paid before that.
+    /// Returns the page at which the provider wants the buyer again, if the last [`Account::ask`] of this node named one.
+    fn page_to_revisit(&self, _payment: PaymentId) -> Option<String> {
+        None
+    }
+
+    /// Ends a payment that nobody waits for, and returns what was paid before that. One that is processing stays open.
     fn close(&self, terms: &Terms) -> Result<Standing, Failure>;
 
     /// Makes a refund unless the provider has it already, and returns how it stands, with the amount that was paid.
+    /// If outside refunds have left too little for it, the result may list those instead.
     fn refund(&self, refund: &Refunding) -> Result<Standing, Failure>;
 
     /// Checks that a callback is the provider's and returns what it means.
@@ -90,15 +112,33 @@ pub enum Heard {
     Nothing,
 }
 
+/// Why a call failed. The texts have the provider's code, message and request ID, and no credentials.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
     /// The request may have had its effect.
     #[error("no usable response: {0}")]
     Unknown(String),
+    /// The provider will never accept this request.
     #[error("refused: {0}")]
     Refused(String),
+    /// The request can succeed once an obstacle is gone, such as an expired key or too low a balance.
+    #[error("refused for now: {0}")]
+    Blocked(String),
+    /// The provider is up, and asks for fewer requests.
+    #[error("rate limited: {0}")]
+    Limited(String),
     #[error("{0}")]
     Signature(#[from] Fault),
+}
+
+impl Failure {
+    /// Marks the failure of a lookup, which does not show that the thing looked for was never made.
+    fn undecided(self) -> Failure {
+        match self {
+            Failure::Refused(why) => Failure::Unknown(why),
+            other => other,
+        }
+    }
 }
 
 impl Terms {
@@ -113,6 +153,15 @@ impl Terms {
 impl Refunding {
     fn is_part(&self) -> bool {
         self.amount != self.terms.amount
+    }
+
+    /// Returns whether outside refunds are the reason why too little is left of a charge for this refund.
+    fn is_displaced(&self, charge: &Charge) -> bool {
+        let without = Charge {
+            outside: Vec::new(),
+            ..charge.clone()
+        };
+        charge.left() < self.amount && self.amount <= without.left()
     }
 
     /// Reports a refund that the provider may have had before. After a restore, that can be one of another amount.
@@ -145,16 +194,47 @@ fn charge(id: &str, amount: i64, currency: &str) -> Charge {
         id: id.to_owned(),
         amount,
         currency: currency.to_owned(),
-        refunds: Vec::new(),
-        dispute: None,
+        ..Charge::default()
+    }
+}
+
+fn outside(id: &str, state: RefundState, amount: i64) -> OutsideRefund {
+    OutsideRefund {
+        id: id.to_owned(),
+        state,
+        amount,
+        overlaps_dispute: false,
+        is_reversal: false,
     }
 }
 
 fn paid(id: PaymentId, charges: Vec<Charge>) -> Standing {
     Standing {
         payment: id.to_string(),
-        is_open: false,
         charges,
+        ..Standing::default()
+    }
+}
+
+fn processing(id: PaymentId) -> Standing {
+    Standing {
+        is_processing: true,
+        ..unpaid(id, true)
+    }
+}
+
+fn refused(id: PaymentId, why: String) -> Standing {
+    Standing {
+        refusal: Some(why),
+        ..unpaid(id, false)
+    }
+}
+
+/// Reports a payment whose page takes no more money.
+fn closed(standing: Standing) -> Standing {
+    Standing {
+        is_open: standing.is_processing,
+        ..standing
     }
 }
 

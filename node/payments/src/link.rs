@@ -3,11 +3,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
 use crate::PaymentId;
-use crate::account::Terms;
+use crate::account::{Purchase, Terms};
 
 /// Alipay and UnionPay take return addresses of 256 characters at most, so the seal is half of an HMAC.
 const SEAL_BYTES: usize = 16;
@@ -21,6 +22,8 @@ pub struct Link {
     pub back: String,
     /// A code to scan that the provider has already given; empty: none yet.
     pub code: String,
+    /// It is encrypted, because it has the buyer's email address and proxies log addresses.
+    pub purchase: Purchase,
 }
 
 impl Link {
@@ -31,6 +34,7 @@ impl Link {
             until_s: 0,
             back: String::new(),
             code: String::new(),
+            purchase: Purchase::default(),
         }
     }
 
@@ -51,6 +55,10 @@ impl Link {
             format!("{currency}\n{}\n{}", self.back, self.code).as_bytes(),
         ]
         .concat();
+        if let Some(purchase) = encrypt(&self.purchase, &bytes, secret) {
+            bytes.push(b'\n');
+            bytes.extend(purchase);
+        }
         let seal = seal_of(&bytes, secret);
         bytes.extend_from_slice(&seal.as_ref()[..SEAL_BYTES]);
         URL_SAFE_NO_PAD.encode(bytes)
@@ -68,7 +76,8 @@ impl Link {
         let (amount, rest) = rest.split_first_chunk()?;
         let (started_s, rest) = rest.split_first_chunk()?;
         let (until_s, rest) = rest.split_first_chunk()?;
-        let mut texts = str::from_utf8(rest).ok()?.splitn(3, '\n');
+        let mut parts = rest.splitn(4, |byte| *byte == b'\n');
+        let mut text = || String::from_utf8(parts.next()?.to_vec()).ok();
         Some(Link {
             terms: Terms {
                 id: PaymentId {
@@ -76,14 +85,51 @@ impl Link {
                     order: u128::from_be_bytes(*order),
                 },
                 amount: i64::from_be_bytes(*amount),
-                currency: texts.next()?.to_owned(),
+                currency: text()?,
                 started_s: u64::from_be_bytes(*started_s),
             },
             until_s: u64::from_be_bytes(*until_s),
-            back: texts.next()?.to_owned(),
-            code: texts.next()?.to_owned(),
+            back: text()?,
+            code: text()?,
+            purchase: match parts.next() {
+                Some(encrypted) => decrypt(encrypted, secret)?,
+                None => Purchase::default(),
+            },
         })
     }
+}
+
+/// The nonce follows from the content, so that a link is the same when it is asked for again.
+fn encrypt(purchase: &Purchase, link: &[u8], secret: &[u8]) -> Option<Vec<u8>> {
+    let purchase = Purchase {
+        phone: None,
+        ..purchase.clone()
+    };
+    if purchase == Purchase::default() {
+        return None;
+    }
+    let mut text = serde_json::to_vec(&purchase).ok()?;
+    let tag = seal_of(&[&b"nonce"[..], link, &text].concat(), secret);
+    let nonce = *tag.as_ref().first_chunk()?;
+    (cipher(secret)?.seal_in_place_append_tag(
+        Nonce::assume_unique_for_key(nonce),
+        Aad::empty(),
+        &mut text,
+    ))
+    .ok()?;
+    Some([&nonce[..], &text].concat())
+}
+
+fn decrypt(encrypted: &[u8], secret: &[u8]) -> Option<Purchase> {
+    let (nonce, text) = encrypted.split_first_chunk()?;
+    let (nonce, mut text) = (Nonce::assume_unique_for_key(*nonce), text.to_vec());
+    let plain = cipher(secret)?.open_in_place(nonce, Aad::empty(), &mut text);
+    serde_json::from_slice(plain.ok()?).ok()
+}
+
+fn cipher(secret: &[u8]) -> Option<LessSafeKey> {
+    let key = UnboundKey::new(&CHACHA20_POLY1305, seal_of(b"purchase", secret).as_ref());
+    key.ok().map(LessSafeKey::new)
 }
 
 fn seal_of(bytes: &[u8], secret: &[u8]) -> hmac::Tag {

@@ -67,10 +67,16 @@ pub struct Standing {
     /// Its page may still take money.
     pub is_open: bool,
     pub charges: Vec<Charge>,
+    /// The buyer has paid by a method that the provider has yet to confirm. Such a payment is open, and cannot be closed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_processing: bool,
+    /// The provider's reason for refusing the payment, which is then closed and has no charge.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
 }
 
 /// Money that was taken.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charge {
     pub id: String,
     pub amount: i64,
@@ -78,12 +84,35 @@ pub struct Charge {
     pub refunds: Vec<Refund>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dispute: Option<Dispute>,
+    /// A message may list only some of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outside: Vec<OutsideRefund>,
+    /// The provider's reason for the latest failed refund in `refunds`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_failure: Option<String>,
+}
+
+/// Money that went back without a request from Onsale: a refund in the provider's dashboard, or a reversal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutsideRefund {
+    /// The provider's ID. The same ID is the same refund.
+    pub id: String,
+    pub state: RefundState,
+    pub amount: i64,
+    /// The provider may report this money as a lost dispute too. Of that dispute and the sum of such refunds, only the
+    /// greater has moved.
+    #[serde(default)]
+    pub overlaps_dispute: bool,
+    /// The provider took the money itself. Unlike a refund, it comes back if the dispute is won.
+    #[serde(default)]
+    pub is_reversal: bool,
 }
 
 /// The buyer's bank has taken money back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dispute {
     pub state: DisputeState,
+    /// The amount claimed. Once the dispute is lost, the amount that the buyer got.
     pub amount: i64,
     pub fee: i64,
 }
@@ -106,9 +135,16 @@ impl Charge {
         let disputed = self
             .dispute
             .filter(|dispute| dispute.state != DisputeState::Won);
+        let outside = |overlaps: bool| -> i64 {
+            (self.outside.iter())
+                .filter(|it| it.state != RefundState::Failed && it.overlaps_dispute == overlaps)
+                .map(|it| it.amount)
+                .sum()
+        };
         self.amount
             - refunds.map(|refund| refund.amount).sum::<i64>()
-            - disputed.map_or(0, |dispute| dispute.amount)
+            - outside(false)
+            - outside(true).max(disputed.map_or(0, |dispute| dispute.amount))
     }
 }
 

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::providers::browser;
 use crate::providers::server::{Fault, Reply};
 use crate::providers::stage::{Stage, Told, charge_of, ending, until};
-use crate::providers::twins::{now_s, paypal, stripe, unionpay};
+use crate::providers::twins::{FRONT, now_s, paypal, stripe, unionpay};
 
 fn aged(terms: Terms, hours: u64) -> Terms {
     Terms {
@@ -45,7 +45,7 @@ fn a_payment_link_that_a_buyer_has_given_our_reference_pays_nothing() {
 }
 
 #[test]
-fn stripe_closes_what_it_refuses_but_not_what_it_cannot_find() {
+fn stripe_closes_what_it_refuses_and_finds_a_payment_after_the_title_has_changed() {
     let mut stage = Stage::new("stripe");
     let tiny = stage.terms(10, "EUR");
     assert_eq!(
@@ -57,16 +57,17 @@ fn stripe_closes_what_it_refuses_but_not_what_it_cannot_find() {
     stage.server.books().quirk = "paid while closing";
     charge_of(&raced, &stage.close(&raced).unwrap());
     stage.restart(|config| config.title = Some("Other goods".into()));
-    assert_eq!(stage.close(&raced), None);
+    charge_of(&raced, &stage.close(&raced).unwrap());
 }
 
 #[test]
 fn nothing_is_created_once_the_idempotency_key_is_forgotten() {
     for (name, hours) in [("stripe", 24), ("paypal", 6)] {
-        let stage = Stage::new(name);
+        let mut stage = Stage::new(name);
         let terms = stage.terms(5_000, "EUR");
         let charge = stage.buy(&terms);
         stage.server.books().trades[0].key.clear();
+        stage.restart(|_| {});
         let told = stage.close(&aged(terms.clone(), hours)).unwrap();
         // PayPal has no search that would find it: its callback does.
         let told = if name == "stripe" {
@@ -262,7 +263,7 @@ fn a_message_to_another_merchant_cannot_be_cut_into_one_to_us() {
 }
 
 /// Opens the stage's account as a node does whose clock is so many hours ahead.
-fn after_hours(stage: &Stage, hours: u64) -> Arc<dyn Account> {
+pub fn after_hours(stage: &Stage, hours: u64) -> Arc<dyn Account> {
     struct Later(u64);
     impl Wire for Later {
         fn send(&self, request: &Request) -> Result<Answer, Failure> {
@@ -277,9 +278,9 @@ fn after_hours(stage: &Stage, hours: u64) -> Arc<dyn Account> {
     }
     let shop = Shop {
         wire: Box::new(Later(hours)),
-        title: String::new(),
-        news: String::new(),
-        back: Box::new(|_| String::new()),
+        title: "Tickets".into(),
+        news: format!("{FRONT}/payments/{}/news", stage.config.name),
+        back: Box::new(|_| format!("{FRONT}/back")),
     };
     stage.config.account.as_ref().unwrap().open(shop).unwrap()
 }

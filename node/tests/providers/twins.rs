@@ -118,6 +118,14 @@ pub struct Books {
     pub quirk: &'static str,
     /// Idempotency keys whose stored answer is a failure.
     pub failed_keys: Vec<String>,
+    /// The number of requests to create a Checkout Session, replays included.
+    pub creations: usize,
+    /// The status and the code with which captures and refunds are refused.
+    pub refusal: Option<(u16, &'static str)>,
+    /// The connected account on whose behalf Stripe must be called, or an empty text.
+    pub connected: &'static str,
+    /// The amount for which a dispute was settled, if that is less than the claim.
+    pub settled: Option<i64>,
     /// The statement that was announced and waits to be fetched.
     bill: String,
 }
@@ -139,6 +147,10 @@ pub struct Trade {
 pub enum State {
     Waiting,
     Approved,
+    /// A debit or a capture is pending.
+    Processing,
+    /// A pending debit or capture has failed.
+    Failed,
     Paid,
     Closed,
 }
@@ -166,6 +178,10 @@ impl Books {
             is_forger: false,
             quirk: "",
             failed_keys: Vec::new(),
+            creations: 0,
+            refusal: None,
+            connected: "",
+            settled: None,
             bill: String::new(),
         }
     }
@@ -208,6 +224,21 @@ impl Books {
             });
             self.refunds.len() - 1
         })
+    }
+
+    /// Makes a refund as staff do in the provider's dashboard.
+    pub fn refund_outside(&mut self, trade: usize, amount: i64) -> usize {
+        let key = format!("dashboard{}", self.refunds.len());
+        self.add_refund(trade, &key, "", amount).unwrap()
+    }
+
+    /// Returns the state that a payment has once the buyer's part is done.
+    fn submitted(&self) -> State {
+        if self.quirk == "slow" {
+            State::Processing
+        } else {
+            State::Paid
+        }
     }
 
     /// Lets the buyer act on a page. It answers with the way back, or 410 if the page is over.

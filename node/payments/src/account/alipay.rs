@@ -1,19 +1,27 @@
-//! Alipay's payment for web sites, in public key mode. The page is a signed address, and the trade exists only once the buyer
-//! has logged in there.
+//! Alipay's payment for desktop and mobile web sites, in public key mode. The page is a signed address, and the trade exists
+//! only once the buyer has logged in there.
 
 use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
-use super::text::{beijing, decimal, hundredths, id, missing, plain, query, refund_number, word};
+use super::text::{
+    beijing, decimal, hundredths, id, missing, plain, query, reason, refund_number, word,
+};
 use super::wire::{Message, Request};
-use super::{Account, Begun, Date, Failure, Heard, Refunding, Shop, Terms, charge, paid, unpaid};
+use super::{
+    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Shop, Terms, charge,
+    outside, paid, unpaid,
+};
 use crate::PaymentId;
 use crate::sandbox::{Refund, RefundState, Standing};
 use crate::signature::{self, Fault, Signer};
 
+const SUBJECT_BYTES_MAX: usize = 256;
 const TIME: &str = "%Y-%m-%d %H:%M:%S";
+/// The header with the ID of a request.
+const TRACE: &str = "trace_id";
 const NO_TRADE: &str = "ACQ.TRADE_NOT_EXIST";
 /// Alipay refuses a trade that ends within a minute.
 const LIFE_MIN_S: u64 = 70;
@@ -24,24 +32,47 @@ pub struct Alipay {
     pub app_id: String,
     pub signer: Signer,
     pub alipay_key: String,
+    /// Whether phones get the mobile web product.
+    pub mobile_web: bool,
 }
 
 impl Account for Alipay {
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
+    fn begin_for(
+        &self,
+        terms: &Terms,
+        until_s: u64,
+        purchase: &Purchase,
+    ) -> Result<Begun, Failure> {
         let until_s = until_s.max(self.shop.wire.now_s() + LIFE_MIN_S);
-        let content = json!({
+        let mut content = json!({
             "out_trade_no": terms.short_id()?,
             "total_amount": decimal(terms.amount),
-            "subject": self.shop.title,
+            // Alipay forbids these characters in a subject.
+            "subject": purchase.summary(&self.shop.title, SUBJECT_BYTES_MAX).replace(['/', '=', '&'], " "),
             "product_code": "FAST_INSTANT_TRADE_PAY",
             "time_expire": beijing(until_s, TIME),
         });
+        let method = if self.mobile_web && purchase.phone.is_some() {
+            content["product_code"] = "QUICK_WAP_WAY".into();
+            content["quit_url"] = (self.shop.back)(terms).into();
+            "alipay.trade.wap.pay"
+        } else {
+            "alipay.trade.page.pay"
+        };
         let addresses = [
             ("notify_url", self.shop.news.clone()),
             ("return_url", (self.shop.back)(terms)),
         ];
-        let fields = self.signed("alipay.trade.page.pay", &content, addresses.into())?;
+        let fields = self.signed(method, &content, addresses.into())?;
         Ok(Begun::Address(format!("{}?{}", self.api, query(fields))))
+    }
+
+    fn test(&self) -> Result<(), Failure> {
+        let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": NO_ORDER }))?;
+        if trade["sub_code"] != NO_TRADE {
+            succeeded(trade)?;
+        }
+        Ok(())
     }
 
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
@@ -92,7 +123,9 @@ impl Account for Alipay {
             return Ok(refund.stands(RefundState::Done));
         }
         // A repeated request moves no money, and only the query says whether the first one did.
-        let found = self.call("alipay.trade.fastpay.refund.query", &asked)?;
+        let found = self
+            .call("alipay.trade.fastpay.refund.query", &asked)
+            .map_err(Failure::undecided)?;
         if found["refund_status"] == "REFUND_SUCCESS" {
             return refund.found(RefundState::Done, hundredths(word(&found["refund_amount"])));
         }
@@ -115,10 +148,10 @@ impl Account for Alipay {
         let Some(payment) = PaymentId::from_short(field("out_trade_no")) else {
             return Ok(Heard::Nothing);
         };
-        let refund = refund_number(field("out_biz_no")).filter(|_| !field("gmt_refund").is_empty());
+        let is_refund = !field("gmt_refund").is_empty();
         // A trade that has gone back whole is closed too.
         let status = field("trade_status");
-        if refund.is_none() && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
+        if !is_refund && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
             return Ok(Heard::Stands(unpaid(payment, status != "TRADE_CLOSED")));
         }
         let mut charge = charge(
@@ -127,12 +160,32 @@ impl Account for Alipay {
             "CNY",
         );
         // The callback has only the sum of all refunds, so this one's amount is unknown until it is queried.
-        let done = |(_, number)| Refund {
-            number,
-            state: RefundState::Done,
-            amount: 0,
-        };
-        charge.refunds.extend(refund.map(done));
+        match refund_number(field("out_biz_no")) {
+            _ if !is_refund => {}
+            Some((_, number)) => charge.refunds.push(Refund {
+                number,
+                state: RefundState::Done,
+                amount: 0,
+            }),
+            None => {
+                // A refund that was made without a number has that of its trade.
+                let name = Some(field("out_biz_no"))
+                    .filter(|it| !it.is_empty())
+                    .unwrap_or(field("out_trade_no"));
+                let asked = json!({ "trade_no": charge.id, "out_request_no": name });
+                let found = succeeded(self.call("alipay.trade.fastpay.refund.query", &asked)?)?;
+                match found["refund_amount"].as_str() {
+                    Some(amount) => {
+                        charge
+                            .outside
+                            .push(outside(name, RefundState::Done, hundredths(amount)?))
+                    }
+                    // A later change of the trade repeats the time of an earlier refund.
+                    None if field("out_biz_no").is_empty() => {}
+                    None => return Err(missing("refund_amount")),
+                }
+            }
+        }
         Ok(Heard::Stands(paid(payment, vec![charge])))
     }
 
@@ -189,14 +242,16 @@ impl Alipay {
         let request = Request::form(format!("{}?{}", self.api, query(fields)), body);
         let answer = self.shop.wire.send(&request)?;
         if !answer.is_success() {
-            return Err(answer.failure(""));
+            return Err(answer.failure("").undecided());
         }
         let parts: BTreeMap<String, &RawValue> =
             serde_json::from_slice(&answer.message.body).map_err(|_| missing("the body"))?;
         let name = format!("{}_response", method.replace('.', "_"));
         let raw = parts.get(&name).or(parts.get("error_response"));
         let raw = raw.ok_or_else(|| missing(&name))?.get();
-        let said: Value = serde_json::from_str(raw).map_err(|_| missing(&name))?;
+        let mut said: Map<String, Value> = serde_json::from_str(raw).map_err(|_| missing(&name))?;
+        said.insert(TRACE.into(), answer.message.header(TRACE).into());
+        let said = Value::Object(said);
         let Some(signature) = parts.get("sign") else {
             // The gateway does not sign for an application that it does not know.
             return Err(succeeded(said).err().unwrap_or(Fault::Unreadable.into()));
@@ -209,11 +264,17 @@ impl Alipay {
 }
 
 fn succeeded(said: Value) -> Result<Value, Failure> {
-    let why = format!("{} {}", word(&said["code"]), word(&said["sub_code"]));
-    match word(&said["code"]) {
-        "10000" => Ok(said),
-        "20000" | "40005" => Err(Failure::Unknown(why)),
-        _ if why.ends_with("SYSTEM_ERROR") => Err(Failure::Unknown(why)),
+    let (code, detail) = (word(&said["code"]), word(&said["sub_code"]));
+    let message = said["sub_msg"].as_str().unwrap_or(word(&said["msg"]));
+    let why = reason(&format!("{code} {detail}"), message, word(&said[TRACE]));
+    match (code, detail) {
+        ("10000", _) => Ok(said),
+        ("40005", _) => Err(Failure::Limited(why)),
+        ("20000", _) | (_, "ACQ.REFUND_CHARGE_ERROR") => Err(Failure::Unknown(why)),
+        _ if detail.ends_with("SYSTEM_ERROR") => Err(Failure::Unknown(why)),
+        // The gateway's own codes concern the application, its keys or its permissions.
+        ("20001" | "40001" | "40002" | "40003" | "40006", _)
+        | (_, "ACQ.SELLER_BALANCE_NOT_ENOUGH") => Err(Failure::Blocked(why)),
         _ => Err(Failure::Refused(why)),
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::wire::Wire;
-use super::{Account, Terms, alipay, paypal, stripe, unionpay, wechatpay};
+use super::{Account, Connect, Terms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
 /// `api` is the address of the provider's live or test system. docs/how-to/payment-providers.md explains the other keys.
@@ -18,6 +18,9 @@ pub enum AccountConfig {
         api: String,
         secret_key: Secret,
         webhook_secret: Secret,
+        /// Makes the charges on a connected account. The key and the secret are then the platform's.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        connect: Option<Connect>,
     },
     Paypal {
         api: String,
@@ -31,6 +34,8 @@ pub enum AccountConfig {
         app_id: String,
         private_key: PathBuf,
         alipay_key: PathBuf,
+        #[serde(default = "enabled")]
+        mobile_web: bool,
     },
     Wechatpay {
         api: String,
@@ -40,6 +45,8 @@ pub enum AccountConfig {
         serial: String,
         api_v3_key: Secret,
         wechatpay_keys: BTreeMap<String, PathBuf>,
+        #[serde(default = "enabled")]
+        h5: bool,
     },
     Unionpay {
         api: String,
@@ -51,6 +58,10 @@ pub enum AccountConfig {
         #[serde(default)]
         is_test: bool,
     },
+}
+
+fn enabled() -> bool {
+    true
 }
 
 /// A text that is never printed.
@@ -78,11 +89,31 @@ pub struct Shop {
 impl AccountConfig {
     /// Returns the first key whose value cannot be used, and why. Reads no file.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
+        if let Self::Stripe {
+            connect: Some(connect),
+            ..
+        } = self
+        {
+            let id = connect.account.strip_prefix("acct_").unwrap_or_default();
+            if id.is_empty() || !id.bytes().all(|byte| byte.is_ascii_graphic()) {
+                return Err((
+                    "connect.account",
+                    "must be the ID of a connected account, which begins with acct_",
+                ));
+            }
+            if connect.fee_basis_points >= 10_000 {
+                return Err(("connect.fee_basis_points", "must be below 10000"));
+            }
+            if connect.fee_fixed < 0 {
+                return Err(("connect.fee_fixed", "must not be negative"));
+            }
+        }
         let (api, texts): (_, Vec<(_, &String)>) = match self {
             Self::Stripe {
                 api,
                 secret_key,
                 webhook_secret,
+                ..
             } => (
                 api,
                 vec![
@@ -185,7 +216,7 @@ impl AccountConfig {
         let in_yuan = |most| currency == "CNY" && amount <= most && terms.id.short().is_some();
         amount > 0
             && match self {
-                Self::Stripe { .. } => stripe::to_theirs(amount, currency).is_ok(),
+                Self::Stripe { .. } => stripe::chargeable(amount, currency).is_ok(),
                 Self::Paypal { .. } => paypal::to_theirs(amount, currency).is_ok(),
                 Self::Alipay { .. } => in_yuan(100_000_000 * 100),
                 Self::Wechatpay { .. } => in_yuan(i32::MAX.into()),
@@ -195,13 +226,27 @@ impl AccountConfig {
 
     /// Reads the files of keys. The error names the file that cannot be used.
     pub fn open(&self, shop: Shop) -> Result<Arc<dyn Account>, String> {
+        self.open_with(shop, &read)
+    }
+
+    /// Works like `open`, but gets the text of each key from `read`.
+    pub fn open_with(
+        &self,
+        shop: Shop,
+        read: &dyn Fn(&Path) -> Result<String, String>,
+    ) -> Result<Arc<dyn Account>, String> {
+        let signer = |file: &Path| signer(file, &read(file)?);
+        let public_key = |file: &Path| public_key(file, read(file)?);
         let base = |api: String| api.trim_end_matches('/').to_owned();
         Ok(match self.clone() {
             Self::Stripe {
                 api,
                 secret_key,
                 webhook_secret,
+                connect,
             } => Arc::new(stripe::Stripe {
+                connect,
+                sessions: Default::default(),
                 shop,
                 api: base(api),
                 secret_key,
@@ -221,6 +266,7 @@ impl AccountConfig {
                 client_secret,
                 webhook_id,
                 token: Default::default(),
+                orders: Default::default(),
                 certificates: Default::default(),
             }),
             Self::Alipay {
@@ -228,7 +274,9 @@ impl AccountConfig {
                 app_id,
                 private_key,
                 alipay_key,
+                mobile_web,
             } => Arc::new(alipay::Alipay {
+                mobile_web,
                 shop,
                 api: base(api),
                 app_id,
@@ -243,7 +291,9 @@ impl AccountConfig {
                 serial,
                 api_v3_key,
                 wechatpay_keys,
+                h5,
             } => Arc::new(wechatpay::Wechatpay {
+                h5,
                 shop,
                 api: base(api),
                 merchant_id,
@@ -300,13 +350,13 @@ fn read(file: &Path) -> Result<String, String> {
         .map_err(|error| format!("{}: {error}", file.display()))
 }
 
-fn signer(file: &Path) -> Result<Signer, String> {
+fn signer(file: &Path, pem: &str) -> Result<Signer, String> {
     let why = "is not an unencrypted RSA private key of at least 2048 bits in PEM format";
-    Signer::read(&read(file)?).map_err(|_| format!("{}: {why}", file.display()))
+    Signer::read(pem).map_err(|_| format!("{}: {why}", file.display()))
 }
 
-fn public_key(file: &Path) -> Result<String, String> {
+fn public_key(file: &Path, pem: String) -> Result<String, String> {
     let why = "is not an RSA public key or certificate in PEM format";
-    let pem = Some(read(file)?).filter(|pem| is_rsa_key(pem));
+    let pem = Some(pem).filter(|pem| is_rsa_key(pem));
     pem.ok_or_else(|| format!("{}: {why}", file.display()))
 }

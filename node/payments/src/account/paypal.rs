@@ -2,22 +2,26 @@
 //! by our reference, so the order is found by repeating its creation under the same request id.
 
 mod news;
+mod orders;
+mod returns;
 mod statement;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use super::text::{decimal, hundredths, id, items, missing, plain, word};
+use super::known::lock;
+use super::text::{decimal, hundredths, id, items, missing, plain, reason, word};
 use super::wire::{Answer, Message, Request};
 use super::{
-    Account, Begun, Date, Failure, Heard, Refunding, Secret, Shop, Terms, charge, paid, unpaid,
+    Account, Begun, Date, Failure, Heard, Purchase, Refunding, Secret, Shop, Terms, charge, closed,
+    paid, processing, refused, unpaid,
 };
 use crate::PaymentId;
-use crate::sandbox::{Charge, RefundState, Standing};
+use crate::sandbox::{RefundState, Standing};
 
 /// PayPal keeps the request id of an order for six hours. After that a repeated creation would make a second order.
 const KEY_LIFE_S: u64 = 5 * 3_600;
@@ -36,43 +40,64 @@ pub struct Paypal {
     pub token: Mutex<(String, u64)>,
     /// The certificates that sign callbacks, by their names.
     pub certificates: Mutex<BTreeMap<String, String>>,
+    pub orders: orders::Orders,
 }
 
 impl Account for Paypal {
-    fn begin(&self, terms: &Terms, _until_s: u64) -> Result<Begun, Failure> {
+    fn begin_for(
+        &self,
+        terms: &Terms,
+        _until_s: u64,
+        purchase: &Purchase,
+    ) -> Result<Begun, Failure> {
         if self.is_forgotten(terms) {
             return Ok(Begun::Ended);
         }
-        let order = self.order(terms)??;
-        if !matches!(word(&order["status"]), "CREATED" | "PAYER_ACTION_REQUIRED") {
-            return Ok(Begun::Ended);
+        let order = self.order(terms, purchase)?.map_err(Failure::Refused)?;
+        match word(&order["status"]) {
+            "CREATED" | "PAYER_ACTION_REQUIRED" => {
+                self.describe(&order, terms, purchase)?;
+                let page = orders::page(&order).ok_or_else(|| missing("the page"))?;
+                Ok(Begun::Address(page.to_owned()))
+            }
+            "APPROVED" => Ok(self
+                .page_to_revisit(terms.id)
+                .map_or(Begun::Ended, Begun::Address)),
+            _ => Ok(Begun::Ended),
         }
-        let page = link(&order, "payer-action").or_else(|| link(&order, "approve"));
-        Ok(Begun::Address(
-            page.ok_or_else(|| missing("the page"))?.to_owned(),
-        ))
+    }
+
+    fn test(&self) -> Result<(), Failure> {
+        lock(&self.token).1 = 0;
+        self.token()?;
+        match self.find(&format!("{}?page_size=1", returns::DISPUTES)) {
+            Err(Failure::Blocked(why)) => Err(Failure::Blocked(format!(
+                "the PayPal app cannot read disputes. Switch on Disputes in its features. {why}"
+            ))),
+            found => found.map(drop),
+        }
     }
 
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
+        // A capture may still be pending. Its webhook reports the result.
         if self.is_forgotten(terms) {
-            return Ok(unpaid(terms.id, false));
+            return Ok(unpaid(terms.id, true));
         }
-        let order = self.order(terms)??;
-        if order["status"] != "APPROVED" {
-            return standing(terms.id, &order);
+        if self.page_to_revisit(terms.id).is_some() {
+            self.orders.pages.put(terms.id, "");
         }
-        let path = format!("/v2/checkout/orders/{}", id(&order["id"])?);
-        let key = format!("capture-{}", terms.id);
-        let answer = self.post(&format!("{path}/capture"), &key, &json!({}))?;
-        let order = match (answer.status, issue(&answer).as_str()) {
-            (422, "ORDER_ALREADY_CAPTURED") => self.get(&path)?,
-            // The buyer's means of payment was refused. The payment ends, and the shop may begin another.
-            (422, "INSTRUMENT_DECLINED" | "PAYER_CANNOT_PAY" | "TRANSACTION_REFUSED") => {
-                return Ok(unpaid(terms.id, false));
-            }
-            _ => read(answer)?,
-        };
-        standing(terms.id, &order)
+        match self.order(terms, &Purchase::default())? {
+            Ok(order) if order["status"] == "APPROVED" => self.capture(terms.id, &order),
+            Ok(order) => self.standing(terms.id, &order),
+            Err(why) => Ok(refused(terms.id, why)),
+        }
+    }
+
+    fn page_to_revisit(&self, payment: PaymentId) -> Option<String> {
+        self.orders
+            .pages
+            .get(payment)
+            .filter(|page| !page.is_empty())
     }
 
     fn close(&self, terms: &Terms) -> Result<Standing, Failure> {
@@ -80,34 +105,40 @@ impl Account for Paypal {
         if self.is_forgotten(terms) {
             return Ok(unpaid(terms.id, false));
         }
-        match self.order(terms)? {
-            Ok(order) => Ok(Standing {
-                is_open: false,
-                ..standing(terms.id, &order)?
-            }),
+        match self.order(terms, &Purchase::default())? {
+            Ok(order) => self.standing(terms.id, &order).map(closed),
             Err(_) => Ok(unpaid(terms.id, false)),
         }
     }
 
     fn refund(&self, refund: &Refunding) -> Result<Standing, Failure> {
-        let Refunding {
-            terms,
-            charge,
-            number,
-            amount,
-            ..
-        } = refund;
+        let Refunding { terms, number, .. } = refund;
+        let mut known = charge(plain(&refund.charge)?, terms.amount, &terms.currency);
         let body = json!({
-            "amount": to_theirs(*amount, &terms.currency)?,
+            "amount": to_theirs(refund.amount, &terms.currency)?,
             "custom_id": format!("{}.{number}", terms.id),
         });
-        let path = format!("/v2/payments/captures/{}/refund", plain(charge)?);
-        let mut made = read(self.post(&path, &format!("refund-{charge}-{number}"), &body)?)?;
-        if refund_state(&made) == RefundState::Pending {
-            made = self.get(&format!("/v2/payments/refunds/{}", id(&made["id"])?))?;
+        let path = format!("/v2/payments/captures/{}/refund", known.id);
+        let answer = self.post(&path, &format!("refund-{}-{number}", known.id), &body)?;
+        if matches!(
+            issue(&answer).as_str(),
+            "REFUND_AMOUNT_EXCEEDED" | "CAPTURE_FULLY_REFUNDED"
+        ) {
+            // The webhook of an outside refund may be lost, or our own request ID forgotten.
+            self.list_refunds(&mut known)?;
+            let is_displaced = refund.is_displaced(&known);
+            known.refunds.retain(|known| known.number == *number);
+            if is_displaced || !known.refunds.is_empty() {
+                return Ok(paid(terms.id, vec![known]));
+            }
         }
-        let paid = to_ours(&made["amount"]).map(|(amount, _)| amount);
-        refund.found(refund_state(&made), paid)
+        let mut made = read(answer)?;
+        if refund_state(&made) == RefundState::Pending || made["amount"].is_null() {
+            let path = format!("/v2/payments/refunds/{}", id(&made["id"])?);
+            made = self.get(&path).map_err(Failure::undecided)?;
+        }
+        returns::add_own(&mut known, *number, &made)?;
+        Ok(paid(terms.id, vec![known]))
     }
 
     fn hear(&self, news: &Message) -> Result<Heard, Failure> {
@@ -126,41 +157,13 @@ impl Account for Paypal {
 impl Paypal {
     fn is_forgotten(&self, terms: &Terms) -> bool {
         self.shop.wire.now_s() > terms.started_s + KEY_LIFE_S
+            && self.orders.ids.get(terms.id).is_none()
     }
 
-    /// Returns the payment's one order as it is now, and creates it if there is none. The inner error means that there is
-    /// none and will be none.
-    fn order(&self, terms: &Terms) -> Result<Result<Value, Failure>, Failure> {
-        let (payment, back) = (terms.id.to_string(), (self.shop.back)(terms));
-        let amount = match to_theirs(terms.amount, &terms.currency) {
-            Ok(amount) => amount,
-            Err(why) => return Ok(Err(why)),
-        };
-        let body = json!({
-            "intent": "CAPTURE",
-            "purchase_units": [{
-                "custom_id": payment,
-                // PayPal captures an invoice once, whatever becomes of request ids.
-                "invoice_id": payment,
-                "description": self.shop.title,
-                "amount": amount,
-            }],
-            "payment_source": { "paypal": { "experience_context": {
-                "return_url": back,
-                "cancel_url": back,
-                "user_action": "PAY_NOW",
-                "shipping_preference": "NO_SHIPPING",
-                "payment_method_preference": "IMMEDIATE_PAYMENT_REQUIRED",
-            }}},
-        });
-        let answer = self.post("/v2/checkout/orders", &format!("order-{payment}"), &body)?;
-        // A duplicate means that an order exists, which may be paid.
-        if matches!(answer.status, 400 | 422) && !issue(&answer).starts_with("DUPLICATE") {
-            return Ok(read(answer));
-        }
-        let made = read(answer)?;
-        self.get(&format!("/v2/checkout/orders/{}", id(&made["id"])?))
-            .map(Ok)
+    /// Reads an object that may not exist.
+    fn find(&self, path: &str) -> Result<Option<Value>, Failure> {
+        let answer = self.send(|| Request::get(format!("{}{path}", self.api)))?;
+        (answer.status != 404).then(|| read(answer)).transpose()
     }
 
     fn get(&self, path: &str) -> Result<Value, Failure> {
@@ -201,7 +204,7 @@ impl Paypal {
         let url = format!("{}/v1/oauth2/token", self.api);
         let request = Request::form(url, "grant_type=client_credentials".into())
             .header("authorization", format!("Basic {basic}"));
-        let given = read(self.shop.wire.send(&request)?)?;
+        let given = read(self.shop.wire.send(&request)?).map_err(Failure::undecided)?;
         let token = given["access_token"]
             .as_str()
             .ok_or_else(|| missing("the token"))?;
@@ -212,10 +215,6 @@ impl Paypal {
         *lock(&self.token) = (token.to_owned(), now_s.saturating_add(life_s));
         Ok(token.to_owned())
     }
-}
-
-fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns the most exact name that PayPal gives a refusal.
@@ -229,9 +228,30 @@ fn issue(answer: &Answer) -> String {
         .to_owned()
 }
 
+fn reason_of(answer: &Answer) -> String {
+    let body = answer.message.json();
+    let texts = [
+        &body["details"][0]["description"],
+        &body["message"],
+        &body["error_description"],
+    ];
+    answer.reason(
+        &issue(answer),
+        texts.into_iter().find_map(Value::as_str).unwrap_or(""),
+    )
+}
+
 fn read(answer: Answer) -> Result<Value, Failure> {
     if !answer.is_success() {
-        return Err(answer.failure(&issue(&answer)));
+        let why = reason_of(&answer);
+        return Err(match issue(&answer).as_str() {
+            "REFUND_FAILED_INSUFFICIENT_FUNDS"
+            | "PENDING_CAPTURE"
+            | "PAYEE_ACCOUNT_RESTRICTED"
+            | "TRANSACTION_DISPUTED" => Failure::Blocked(why),
+            "PREVIOUS_REQUEST_IN_PROGRESS" | "DUPLICATE_REQUEST_ID" => Failure::Unknown(why),
+            _ => answer.classify(why),
+        });
     }
     Some(answer.message.json())
         .filter(Value::is_object)
@@ -243,35 +263,23 @@ fn link<'a>(object: &'a Value, relation: &str) -> Option<&'a str> {
     links.find(|link| link["rel"] == relation)?["href"].as_str()
 }
 
-fn standing(payment: PaymentId, order: &Value) -> Result<Standing, Failure> {
-    let captures = items(&order["purchase_units"][0]["payments"]["captures"]);
-    let charges = captures
-        .iter()
-        .filter_map(|capture| taken(capture).transpose());
-    let charges = charges.collect::<Result<Vec<_>, _>>()?;
-    if !charges.is_empty() {
-        return Ok(paid(payment, charges));
-    }
-    match word(&order["status"]) {
-        "COMPLETED" if captures.is_empty() => Err(missing("the capture of a completed order")),
-        "COMPLETED" => Ok(unpaid(
+/// Returns what a capture means for its payment.
+fn captured(payment: PaymentId, capture: &Value) -> Result<Standing, Failure> {
+    match word(&capture["status"]) {
+        "COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED" | "REVERSED" => {
+            let (amount, currency) = to_ours(&capture["amount"])?;
+            Ok(paid(
+                payment,
+                vec![charge(id(&capture["id"])?, amount, currency)],
+            ))
+        }
+        "PENDING" => Ok(processing(payment)),
+        status @ ("DECLINED" | "DENIED" | "FAILED") => Ok(refused(
             payment,
-            captures.iter().any(|one| one["status"] == "PENDING"),
+            reason(status, word(&capture["status_details"]["reason"]), ""),
         )),
-        status => Ok(unpaid(payment, status != "VOIDED")),
+        _ => Err(missing("the status of a capture")),
     }
-}
-
-/// Returns a capture as a charge, if its money has come.
-fn taken(capture: &Value) -> Result<Option<Charge>, Failure> {
-    if !matches!(
-        word(&capture["status"]),
-        "COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED"
-    ) {
-        return Ok(None);
-    }
-    let (amount, currency) = to_ours(&capture["amount"])?;
-    Ok(Some(charge(id(&capture["id"])?, amount, currency)))
 }
 
 fn refund_state(refund: &Value) -> RefundState {

@@ -13,6 +13,44 @@ pub fn missing(name: &str) -> Failure {
     Failure::Unknown(format!("{name} is missing or cannot be read"))
 }
 
+/// Describes a provider's error in at most 400 bytes. Words that quote a key or an email address are left out.
+pub fn reason(code: &str, message: &str, request_id: &str) -> String {
+    let is_private = |word: &str| {
+        let mut parts = word.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
+        word.contains('@')
+            || parts.any(|part| {
+                ["sk_", "rk_", "whsec_"]
+                    .iter()
+                    .any(|key| part.starts_with(key))
+            })
+    };
+    let clean = |text: &str, bytes_max| {
+        let words: Vec<_> = (text.split(|it: char| it.is_whitespace() || it.is_control()))
+            .filter(|word| !word.is_empty())
+            .map(|word| if is_private(word) { "…" } else { word })
+            .collect();
+        cut(&words.join(" "), bytes_max).to_owned()
+    };
+    let parts = [clean(code, 100), clean(message, 200)];
+    let text = parts.join(if parts.contains(&String::new()) {
+        ""
+    } else {
+        ": "
+    });
+    match clean(request_id, 80).as_str() {
+        "" => text,
+        id => format!("{text} (request ID {id})"),
+    }
+}
+
+/// Shortens a text without splitting a character.
+pub fn cut(text: &str, bytes_max: usize) -> &str {
+    let mut ends = (0..=bytes_max.min(text.len())).rev();
+    ends.find_map(|end| text.get(..end))
+        .unwrap_or("")
+        .trim_end()
+}
+
 /// Returns the text of a field, or an empty one.
 pub fn word(value: &Value) -> &str {
     value.as_str().unwrap_or("")

@@ -7,9 +7,12 @@ use std::ops::RangeInclusive;
 
 use ring::digest::{SHA256, digest};
 
-use super::text::{beijing, missing, plain, query};
+use super::text::{beijing, missing, plain, query, reason};
 use super::wire::{Message, Request};
-use super::{Account, Begun, Date, Failure, Heard, Refunding, Shop, Terms, charge, paid, unpaid};
+use super::{
+    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Shop, Terms, charge, paid,
+    unpaid,
+};
 use crate::PaymentId;
 use crate::sandbox::{RefundState, Standing};
 use crate::signature::unionpay::{self, Fields, Issuer};
@@ -36,7 +39,7 @@ pub struct Unionpay {
 }
 
 impl Account for Unionpay {
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
+    fn begin_for(&self, terms: &Terms, until_s: u64, _: &Purchase) -> Result<Begun, Failure> {
         let fields = self.signed(&[
             ("txnType", PURCHASE),
             ("txnSubType", "01"),
@@ -52,6 +55,10 @@ impl Account for Unionpay {
         ])?;
         let url = format!("{}/gateway/api/frontTransReq.do", self.api);
         Ok(Begun::Form(url, fields.into_iter().collect()))
+    }
+
+    fn test(&self) -> Result<(), Failure> {
+        self.find(NO_ORDER, self.shop.wire.now_s()).map(drop)
     }
 
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
@@ -91,7 +98,7 @@ impl Account for Unionpay {
             return Ok(standing);
         }
         match self.send_refund(refund, hour_s) {
-            Err(why @ Failure::Refused(_)) => {
+            Err(why @ (Failure::Refused(_) | Failure::Blocked(_))) => {
                 self.find_refund(refund, hours(2..=HOURS_BACK))?.ok_or(why)
             }
             sent => sent,
@@ -147,7 +154,7 @@ impl Account for Unionpay {
                     "respCode 98: there is no file for that day".into(),
                 ));
             }
-            code => return Err(Failure::Refused(format!("respCode {code}"))),
+            _ => return Err(failure(&said)),
         }
         let (packed, mut file) = (base64(field(&said, "fileContent"))?, Vec::new());
         let mut unpacked = flate2::read::ZlibDecoder::new(&packed[..]).take(FILE_BYTES_MAX);
@@ -185,7 +192,7 @@ impl Unionpay {
     fn call(&self, request: &Request) -> Result<Fields, Failure> {
         let answer = self.shop.wire.send(request)?;
         if !answer.is_success() {
-            return Err(answer.failure(""));
+            return Err(answer.failure("").undecided());
         }
         let said = fields(&String::from_utf8_lossy(&answer.message.body));
         unionpay::check(&self.issuer, &said, self.shop.wire.now_s())?;
@@ -233,10 +240,11 @@ impl Unionpay {
                 ),
             ],
         )?;
-        match field(&self.call(&request)?, "respCode") {
+        let said = self.call(&request)?;
+        match field(&said, "respCode") {
             // Accepted, of unknown outcome, or sent before. The callback or the next query has the result.
             "00" | "03" | "04" | "05" | "12" => Ok(refund.stands(RefundState::Pending)),
-            code => Err(Failure::Refused(format!("respCode {code}"))),
+            _ => Err(failure(&said)),
         }
     }
 
@@ -260,8 +268,26 @@ impl Unionpay {
             {
                 Ok(Some(said))
             }
-            code => Err(Failure::Unknown(format!("respCode {code}"))),
+            _ => Err(failure(&said).undecided()),
         }
+    }
+}
+
+/// Classifies a response code. UnionPay knows a request by its order number.
+fn failure(said: &Fields) -> Failure {
+    let code = field(said, "respCode");
+    let why = reason(
+        &format!("respCode {code}"),
+        field(said, "respMsg"),
+        field(said, "orderId"),
+    );
+    match code {
+        // The system is closed or busy.
+        "02" | "06" => Failure::Unknown(why),
+        // The signature, the merchant's state, its permissions or its balance.
+        "11" | "31" | "32" | "64" => Failure::Blocked(why),
+        "37" => Failure::Limited(why),
+        _ => Failure::Refused(why),
     }
 }
 

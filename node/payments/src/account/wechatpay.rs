@@ -1,4 +1,5 @@
-//! WeChat Pay's Native payment, API version 3: the buyer scans a code. Requests, answers and callbacks are all signed.
+//! WeChat Pay's API version 3: a Native payment shows a code to scan, and an H5 payment opens the app from a phone's browser.
+//! Requests, answers and callbacks are all signed.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +7,18 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::rand::{SystemRandom, generate};
 use serde_json::{Value, json};
 
-use super::text::{beijing, id, missing, refund_number, whole, word};
+use super::text::{beijing, id, missing, query, refund_number, whole, word};
 use super::wire::{Answer, Message, Request};
 use super::{
-    Account, Begun, Date, Failure, Heard, Refunding, Secret, Shop, Terms, charge, paid, unpaid,
+    Account, Begun, Date, Failure, Heard, NO_ORDER, Purchase, Refunding, Secret, Shop, Terms,
+    charge, outside, paid, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{Refund, RefundState, Standing};
 use crate::signature::wechatpay::{self, Headers, Sealed};
 use crate::signature::{Fault, Signer};
 
+const DESCRIPTION_BYTES_MAX: usize = 127;
 const TRADES: &str = "/v3/pay/transactions/out-trade-no";
 const REFUNDS: &str = "/v3/refund/domestic/refunds";
 
@@ -30,19 +33,41 @@ pub struct Wechatpay {
     pub api_v3_key: Secret,
     /// WeChat Pay's public keys or certificates, by the id that its messages name.
     pub keys: BTreeMap<String, String>,
+    /// Whether phones get an H5 payment.
+    pub h5: bool,
 }
 
 impl Account for Wechatpay {
-    fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
+    fn begin_for(
+        &self,
+        terms: &Terms,
+        until_s: u64,
+        purchase: &Purchase,
+    ) -> Result<Begun, Failure> {
         let body = json!({
             "appid": self.app_id,
             "mchid": self.merchant_id,
-            "description": self.shop.title,
+            "description": purchase.summary(&self.shop.title, DESCRIPTION_BYTES_MAX),
             "out_trade_no": terms.short_id()?,
             "time_expire": beijing(until_s, "%Y-%m-%dT%H:%M:%S+08:00"),
             "notify_url": self.shop.news,
             "amount": { "total": terms.amount, "currency": terms.currency },
         });
+        if let Some(address) = purchase.phone.filter(|_| self.h5) {
+            let mut body = body.clone();
+            body["scene_info"] = json!({ "payer_client_ip": address.to_canonical().to_string(), "h5_info": { "type": "Wap" } });
+            match self.read(self.post("/v3/pay/transactions/h5", &body)?) {
+                Ok(made) => {
+                    let page = made["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
+                    let mark = if page.contains('?') { '&' } else { '?' };
+                    let back = query([("redirect_url", (self.shop.back)(terms))]);
+                    return Ok(Begun::Address(format!("{page}{mark}{back}")));
+                }
+                // The merchant has no H5 contract, or the order was opened on a computer first, or has ended.
+                Err(Failure::Refused(_) | Failure::Blocked(_)) => {}
+                Err(why) => return Err(why),
+            }
+        }
         let answer = self.post("/v3/pay/transactions/native", &body)?;
         if matches!(code(&answer).as_str(), "ORDERPAID" | "ORDERCLOSED") {
             return Ok(Begun::Ended);
@@ -52,6 +77,16 @@ impl Account for Wechatpay {
             .as_str()
             .ok_or_else(|| missing("code_url"))?;
         Ok(Begun::Code(code.to_owned()))
+    }
+
+    fn test(&self) -> Result<(), Failure> {
+        let answer = self.get(&format!("{TRADES}/{NO_ORDER}?mchid={}", self.merchant_id))?;
+        if code(&answer) != "ORDERNOTEXIST" {
+            self.read(answer)?;
+        } else if !answer.message.header("wechatpay-signature").is_empty() {
+            self.check(&answer.message)?;
+        }
+        Ok(())
     }
 
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure> {
@@ -100,10 +135,12 @@ impl Account for Wechatpay {
                 "amount": { "refund": refund.amount, "total": terms.amount, "currency": terms.currency },
             });
             answer = self.post(REFUNDS, &body)?;
+        } else if !answer.is_success() {
+            return Err(failure(&answer).undecided());
         }
         let found = self.read(answer)?;
         match word(&found["status"]) {
-            "ABNORMAL" => Err(Failure::Refused(
+            "ABNORMAL" => Err(Failure::Blocked(
                 "ABNORMAL: finish the refund on the merchant platform".into(),
             )),
             status => refund.found(refund_state(status), whole(&found["amount"]["refund"])),
@@ -128,7 +165,7 @@ impl Account for Wechatpay {
         if event["event_type"] == "TRANSACTION.SUCCESS" {
             return standing(payment, &said).map(Heard::Stands);
         }
-        let Some((_, number)) = refund_number(word(&said["out_refund_no"])) else {
+        let Some(name) = said["out_refund_no"].as_str() else {
             return Ok(Heard::Nothing);
         };
         let mut charge = charge(
@@ -136,11 +173,22 @@ impl Account for Wechatpay {
             whole(&said["amount"]["total"])?,
             "CNY",
         );
-        charge.refunds.push(Refund {
-            number,
-            state: refund_state(word(&said["refund_status"])),
-            amount: whole(&said["amount"]["refund"])?,
-        });
+        let (state, amount) = (
+            refund_state(word(&said["refund_status"])),
+            whole(&said["amount"]["refund"])?,
+        );
+        match refund_number(name) {
+            Some((_, number)) => charge.refunds.push(Refund {
+                number,
+                state,
+                amount,
+            }),
+            None => charge.outside.push(outside(
+                said["refund_id"].as_str().unwrap_or(name),
+                state,
+                amount,
+            )),
+        }
         Ok(Heard::Stands(paid(payment, vec![charge])))
     }
 
@@ -156,7 +204,7 @@ impl Account for Wechatpay {
         // The file is not signed, but its hash was.
         let answer = self.send(Request::get(format!("{}{path}", self.api)).for_file())?;
         if !answer.is_success() {
-            return Err(answer.failure(&code(&answer)));
+            return Err(failure(&answer));
         }
         let hash = hex::encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &answer.message.body));
         if !hash.eq_ignore_ascii_case(word(&bill["hash_value"])) {
@@ -201,7 +249,7 @@ impl Wechatpay {
 
     fn read(&self, answer: Answer) -> Result<Value, Failure> {
         if !answer.is_success() {
-            return Err(answer.failure(&code(&answer)));
+            return Err(failure(&answer));
         }
         self.check(&answer.message)?;
         Ok(answer.message.json())
@@ -227,6 +275,18 @@ fn code(answer: &Answer) -> String {
         return String::new();
     }
     word(&answer.message.json()["code"]).replace('_', "")
+}
+
+fn failure(answer: &Answer) -> Failure {
+    let body = answer.message.json();
+    let why = answer.reason(word(&body["code"]), word(&body["message"]));
+    match code(answer).as_str() {
+        "USERACCOUNTABNORMAL" | "TRADEOVERDUE" | "OUTTRADENOUSED" | "TRADEERROR" => {
+            Failure::Refused(why)
+        }
+        "NOTENOUGH" | "MCHNOTEXISTS" => Failure::Blocked(why),
+        _ => answer.classify(why),
+    }
 }
 
 fn standing(payment: PaymentId, trade: &Value) -> Result<Standing, Failure> {

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::Failure;
+use super::text::{reason, word};
 
 /// The longest ordinary answer, and the longest statement.
 const ANSWER_BYTES_MAX: u64 = 4 << 20;
@@ -101,15 +102,29 @@ impl Answer {
         (200..300).contains(&self.status)
     }
 
-    /// Names an answer that is no success by the provider's `code`. Its sentences are left out, for they may quote a key.
-    pub(super) fn failure(&self, code: &str) -> Failure {
-        let code: String = (code.chars().filter(char::is_ascii_graphic))
-            .take(80)
-            .collect();
-        let why = format!("HTTP {} {code}", self.status);
+    /// Describes an error with the provider's code, message and request ID.
+    pub(super) fn reason(&self, code: &str, message: &str) -> String {
+        let body = self.message.json();
+        let ids = [
+            self.message.header("request-id"),
+            self.message.header("paypal-debug-id"),
+            word(&body["debug_id"]),
+        ];
+        let id = ids.into_iter().find(|id| !id.is_empty()).unwrap_or("");
+        reason(&format!("HTTP {} {code}", self.status), message, id)
+    }
+
+    /// Classifies an error by its status.
+    pub(super) fn classify(&self, why: String) -> Failure {
         match self.status {
-            400..=407 | 410..=428 => Failure::Refused(why),
+            401 | 403 | 407 => Failure::Blocked(why),
+            429 => Failure::Limited(why),
+            400 | 402 | 404..=406 | 410..=422 => Failure::Refused(why),
             _ => Failure::Unknown(why),
         }
+    }
+
+    pub(super) fn failure(&self, code: &str) -> Failure {
+        self.classify(self.reason(code, ""))
     }
 }

@@ -24,6 +24,7 @@ impl Twin for Alipay {
         // Its console shows the key without a first and a last line.
         let bare = PROVIDER.public_pem().lines().nth(1).unwrap().to_owned();
         Some(AccountConfig::Alipay {
+            mobile_web: true,
             api: format!("{api}/gateway.do"),
             app_id: "2021001".into(),
             private_key: file(folder, "merchant.pem", MERCHANT.private_pem()),
@@ -42,7 +43,11 @@ impl Twin for Alipay {
             || !request.target.contains("charset=utf-8")
         {
             json!({ "code": "40002", "sub_code": "isv.invalid-signature" })
-        } else if fields["method"] == "alipay.trade.page.pay" {
+        } else if matches!(
+            (fields["method"].as_str(), content["product_code"].as_str()),
+            ("alipay.trade.page.pay", Some("FAST_INSTANT_TRADE_PAY"))
+                | ("alipay.trade.wap.pay", Some("QUICK_WAP_WAY"))
+        ) {
             return page(books, &fields, &content);
         } else {
             call(books, &fields["method"], &content)
@@ -94,7 +99,7 @@ fn page(books: &mut Books, fields: &BTreeMap<String, String>, content: &Value) -
         books.add(Trade {
             payment: PaymentId::from_short(number).unwrap(),
             key: number.into(),
-            request: String::new(),
+            request: content.to_string(),
             amount: fen(content["total_amount"].as_str().unwrap()),
             currency: "CNY".into(),
             back: format!("{}?out_trade_no={number}", fields["return_url"]),
@@ -115,6 +120,9 @@ fn call(books: &mut Books, method: &str, content: &Value) -> Value {
         books.refund(text("out_request_no")),
     );
     let is_done = |books: &Books, at: usize| books.refunds[at].state == RefundState::Done;
+    if let ("alipay.trade.refund", Some((_, code))) = (method, books.refusal) {
+        return refused(code);
+    }
     match (method, trade) {
         ("alipay.trade.query" | "alipay.trade.close", None) => refused("ACQ.TRADE_NOT_EXIST"),
         ("alipay.trade.query", Some(at)) => json!({

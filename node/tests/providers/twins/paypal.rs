@@ -31,6 +31,16 @@ impl Twin for Paypal {
             "first"
         };
         let (key, body) = (request.header("paypal-request-id"), request.json());
+        if let (Some((status, issue)), ["POST", .., id, "capture" | "refund"]) =
+            (books.refusal, &request.route()[..])
+        {
+            let links =
+                [json!({ "rel": "redirect", "href": format!("{}/checkoutnow/{id}", books.api) })];
+            return Reply::json(
+                status,
+                json!({ "details": [{ "issue": issue }], "debug_id": "req_1", "links": links }),
+            );
+        }
         match request.route()[..] {
             ["GET", "checkoutnow", id] => books.pay(place(id), State::Approved, |books| {
                 event(
@@ -56,13 +66,20 @@ impl Twin for Paypal {
                 Reply::json(401, json!({ "error": "invalid_token" }))
             }
             ["POST", "v2", "checkout", "orders"] => create(books, key, &body),
+            ["PATCH", "v2", "checkout", "orders", id] => {
+                let trade = &mut books.trades[place(id)];
+                let mut asked: Value = serde_json::from_str(&trade.request).unwrap();
+                asked["purchase_units"][0] = body[0]["value"].clone();
+                trade.request = asked.to_string();
+                Reply::text(204, "")
+            }
             ["GET", "v2", "checkout", "orders", id] => Reply::json(200, order(books, place(id))),
             ["POST", "v2", "checkout", "orders", id, "capture"] => match books.trades[place(id)]
                 .state
             {
                 State::Approved if books.quirk == "declines" => error(422, "INSTRUMENT_DECLINED"),
                 State::Approved => {
-                    books.trades[place(id)].state = State::Paid;
+                    books.trades[place(id)].state = books.submitted();
                     let news = event(
                         books,
                         "PAYMENT.CAPTURE.COMPLETED",
@@ -75,6 +92,11 @@ impl Twin for Paypal {
                 State::Paid => error(422, "ORDER_ALREADY_CAPTURED"),
                 _ => error(422, "ORDER_NOT_APPROVED"),
             },
+            ["GET", "v2", "payments", kind, _]
+                if books.quirk.strip_prefix("knows no ") == Some(kind) =>
+            {
+                error(404, "INVALID_RESOURCE_ID")
+            }
             ["GET", "v2", "payments", "captures", id] => {
                 Reply::json(200, capture(books, place(id)))
             }
@@ -92,6 +114,14 @@ impl Twin for Paypal {
                 }
             }
             ["GET", "v2", "payments", "refunds", id] => Reply::json(200, refund(books, place(id))),
+            ["GET", "v1", "customer", "disputes"] => {
+                let of = request
+                    .fields()
+                    .remove("disputed_transaction_id")
+                    .filter(|_| books.quirk.starts_with("dispute"));
+                let found = of.map(|id| json!({ "dispute_id": format!("PP-D-{:06}", place(&id)) }));
+                Reply::json(200, json!({ "items": found.as_slice() }))
+            }
             ["GET", "v1", "customer", "disputes", id] => {
                 let outcome = books.quirk.strip_prefix("dispute ");
                 let trade = &books.trades[place(id)];
@@ -99,7 +129,8 @@ impl Twin for Paypal {
                     200,
                     json!({
                         "status": if outcome.is_some() { "RESOLVED" } else { "UNDER_REVIEW" },
-                        "dispute_outcome": { "outcome_code": outcome }, "dispute_amount": money(trade, trade.amount),
+                        "dispute_outcome": { "outcome_code": outcome, "amount_refunded": books.settled.map(|it| money(trade, it)) },
+                        "dispute_amount": money(trade, trade.amount),
                         "disputed_transactions": [{ "seller_transaction_id": format!("CAP{:06}", place(id)) }],
                     }),
                 )
@@ -138,7 +169,7 @@ fn create(books: &mut Books, key: &str, body: &Value) -> Reply {
     let at = books.add(Trade {
         payment: text(&unit["custom_id"]).parse().unwrap(),
         key: key.into(),
-        request: String::new(),
+        request: body.to_string(),
         amount: fen(&value),
         currency,
         back: text(&body["payment_source"]["paypal"]["experience_context"]["return_url"]),
@@ -202,28 +233,38 @@ fn order(books: &Books, at: usize) -> Value {
     let status = match trade.state {
         State::Waiting => "PAYER_ACTION_REQUIRED",
         State::Approved => "APPROVED",
-        State::Paid => "COMPLETED",
+        State::Paid | State::Processing | State::Failed => "COMPLETED",
         State::Closed => "VOIDED",
     };
-    let payments =
-        (trade.state == State::Paid).then(|| json!({ "captures": [capture(books, at)] }));
+    let refunds = (0..books.refunds.len()).filter(|it| books.refunds[*it].trade == at);
+    let refunds: Vec<_> = refunds.map(|it| refund(books, it)).collect();
+    let payments = (status == "COMPLETED")
+        .then(|| json!({ "captures": [capture(books, at)], "refunds": refunds }));
+    let asked: Value = serde_json::from_str(&trade.request).unwrap_or_default();
+    let description = &asked["purchase_units"][0]["description"];
     json!({
         "id": format!("ORD{at:06}"), "status": status,
-        "purchase_units": [{ "custom_id": trade.payment.to_string(), "payments": payments }],
+        "purchase_units": [{ "custom_id": trade.payment.to_string(), "description": description, "payments": payments }],
         "links": [{ "rel": "payer-action", "href": format!("{}/checkoutnow/ORD{at:06}", books.api) }],
     })
 }
 
 fn capture(books: &Books, at: usize) -> Value {
     let trade = &books.trades[at];
+    let status = match trade.state {
+        State::Processing => "PENDING",
+        State::Failed => "DECLINED",
+        _ if books.refunded(at) > 0 => "PARTIALLY_REFUNDED",
+        _ => "COMPLETED",
+    };
     json!({
         "id": format!("CAP{at:06}"), "amount": money(trade, trade.amount), "custom_id": trade.payment.to_string(),
-        "status": if books.refunded(at) > 0 { "PARTIALLY_REFUNDED" } else { "COMPLETED" },
+        "status": status, "supplementary_data": { "related_ids": { "order_id": format!("ORD{at:06}") } },
         "payee": { "merchant_id": if books.quirk == "another merchant" { "MERCHANT2" } else { "MERCHANT1" } },
     })
 }
 
-fn refund(books: &Books, at: usize) -> Value {
+pub fn refund(books: &Books, at: usize) -> Value {
     let refund = &books.refunds[at];
     let status = match refund.state {
         RefundState::Pending => "PENDING",

@@ -16,6 +16,7 @@ pub struct Stripe;
 impl Twin for Stripe {
     fn account(&self, api: &str, _: &Path) -> Option<AccountConfig> {
         Some(AccountConfig::Stripe {
+            connect: None,
             api: api.into(),
             secret_key: Secret("sk_twin".into()),
             webhook_secret: Secret("whsec_twin".into()),
@@ -37,11 +38,25 @@ impl Twin for Stripe {
             )
         };
         match request.route()[..] {
-            ["GET", "c", "pay", id] => books.pay(place(id), State::Paid, |books| {
+            ["GET", "c", "pay", id] => books.pay(place(id), books.submitted(), |books| {
                 event(books, session(books, place(id)))
             }),
             _ if request.header("authorization") != "Bearer sk_twin" => {
                 error(401, "invalid_request_error")
+            }
+            _ if request.header("stripe-account") != books.connected => {
+                error(403, "account_invalid")
+            }
+            ["GET", "v1", "checkout", "sessions"] => {
+                let end = fields
+                    .get("starting_after")
+                    .map_or(books.trades.len(), |id| place(id));
+                let start = end.saturating_sub(fields["limit"].parse().unwrap());
+                let page: Vec<_> = (start..end).rev().map(|at| session(books, at)).collect();
+                Reply::json(
+                    200,
+                    json!({ "object": "list", "data": page, "has_more": start > 0 }),
+                )
             }
             ["POST", "v1", "checkout", "sessions"] => create(books, request),
             ["GET", "v1", "checkout", "sessions", id] => {
@@ -62,13 +77,10 @@ impl Twin for Stripe {
                 let is_meant = |trade: &Trade| {
                     fields["query"] == format!("metadata['order']:'{}'", trade.payment)
                 };
-                let found = books.paid().filter(|(_, trade)| is_meant(trade));
-                list(
-                    found
-                        .map(|(at, _)| json!({ "id": format!("pi_{at:06}") }))
-                        .collect(),
-                )
+                let found = (0..books.trades.len()).filter(|at| is_meant(&books.trades[*at]));
+                list(found.map(|at| intent(books, at)).collect())
             }
+            ["GET", "v1", "payment_intents", id] => Reply::json(200, intent(books, place(id))),
             ["GET", "v1", "charges"] => {
                 let declined =
                     json!({ "id": "ch_declined", "status": "failed", "captured": false });
@@ -78,21 +90,41 @@ impl Twin for Stripe {
                     json!({ "object": "list", "data": found, "has_more": false }),
                 )
             }
-            ["GET", "v1", "charges", id] => Reply::json(200, charge(books, place(id))),
+            ["GET", "v1", "charges", id] => {
+                let mut found = charge(books, place(id));
+                if fields.get("expand[]").is_some_and(|name| name == "refunds") {
+                    let all = refunds(books, place(id));
+                    found["refunds"] =
+                        json!({ "data": all[..all.len().min(1)], "has_more": all.len() > 1 });
+                }
+                Reply::json(200, found)
+            }
             ["GET", "v1", "disputes"] => {
                 let trade = &books.trades[place(&fields["charge"])];
                 list(vec![json!({
                     "id": "dp_1", "status": books.quirk.strip_prefix("dispute "), "amount": trade.amount,
-                    "currency": trade.currency, "balance_transactions": [{ "currency": trade.currency, "fee": 1_500 }],
+                    "currency": trade.currency, "balance_transactions": [
+                        { "currency": trade.currency, "fee": 1_500, "amount": -trade.amount },
+                        { "currency": trade.currency, "fee": 0, "amount": books.settled.map_or(0, |lost| trade.amount - lost) },
+                    ],
                 })])
             }
-            ["GET", "v1", "refunds"] => {
-                let newest_first = (0..books.refunds.len()).rev();
-                let found =
-                    newest_first.filter(|at| books.refunds[*at].trade == place(&fields["charge"]));
-                list(found.map(|at| refund(books, at)).collect())
-            }
+            ["GET", "v1", "refunds"] => list(refunds(books, place(&fields["charge"]))),
             ["POST", "v1", "refunds"] => {
+                if let Some((status, code)) = books.refusal {
+                    return error(status, code);
+                }
+                let has_fee = books.trades[place(&fields["charge"])]
+                    .request
+                    .contains("application_fee_amount");
+                let returns_fee = fields.contains_key("refund_application_fee");
+                if returns_fee && !has_fee {
+                    return Reply::json(
+                        400,
+                        json!({ "error": { "message": "The charge has no application fee." } }),
+                    );
+                }
+                assert_eq!(returns_fee, has_fee);
                 let (key, trade) = (request.header("idempotency-key"), place(&fields["charge"]));
                 let (number, amount) = (
                     &fields["metadata[number]"],
@@ -135,6 +167,15 @@ fn create(books: &mut Books, request: &Request) -> Reply {
         request.header("idempotency-key").to_owned(),
         request.fields(),
     );
+    books.creations += 1;
+    if let Some(param) = books.quirk.strip_prefix("rejects ")
+        && fields.keys().any(|name| name.starts_with(param))
+    {
+        return Reply::json(
+            400,
+            json!({ "error": { "type": "invalid_request_error", "param": param } }),
+        );
+    }
     if books.failed_keys.contains(&key) {
         return error(500, "api_error").header("Idempotent-Replayed", true);
     }
@@ -179,15 +220,36 @@ fn error(status: u16, kind: &str) -> Reply {
         status,
         json!({ "error": { "type": kind, "message": "it quotes sk_twin" } }),
     )
+    .header("Request-Id", "req_1")
 }
 
-fn session(books: &Books, at: usize) -> Value {
+fn intent(books: &Books, at: usize) -> Value {
+    let (status, error) = match books.trades[at].state {
+        State::Paid => ("succeeded", None),
+        State::Processing => ("processing", None),
+        State::Failed => (
+            "requires_payment_method",
+            Some(json!({ "code": "insufficient_funds" })),
+        ),
+        _ => ("canceled", None),
+    };
+    json!({ "object": "payment_intent", "id": format!("pi_{at:06}"), "status": status, "last_payment_error": error })
+}
+
+/// Lists the refunds of a charge, the newest first.
+fn refunds(books: &Books, trade: usize) -> Vec<Value> {
+    let found = (0..books.refunds.len()).filter(|at| books.refunds[*at].trade == trade);
+    found.rev().map(|at| refund(books, at)).collect()
+}
+
+pub fn session(books: &Books, at: usize) -> Value {
     shown(books, at, books.trades[at].state)
 }
 
 fn shown(books: &Books, at: usize, state: State) -> Value {
     let (status, paid) = match state {
         State::Paid => ("complete", "paid"),
+        State::Processing | State::Failed => ("complete", "unpaid"),
         State::Closed => ("expired", "unpaid"),
         _ => ("open", "unpaid"),
     };
@@ -196,7 +258,7 @@ fn shown(books: &Books, at: usize, state: State) -> Value {
         "client_reference_id": books.trades[at].payment.to_string(),
         "metadata": { "order": (books.quirk != "a payment link").then(|| books.trades[at].payment.to_string()) },
         "url": (status == "open").then(|| format!("{}/c/pay/cs_{at:06}", books.api)),
-        "payment_intent": (paid == "paid").then(|| format!("pi_{at:06}")),
+        "payment_intent": (status == "complete").then(|| format!("pi_{at:06}")),
     })
 }
 
@@ -218,16 +280,21 @@ fn refund(books: &Books, at: usize) -> Value {
         RefundState::Done => "succeeded",
         RefundState::Failed => "failed",
     };
+    let metadata = match refund.note.as_str() {
+        "" => json!({}),
+        number => json!({ "order": trade.payment.to_string(), "number": number }),
+    };
     json!({
         "object": "refund", "id": format!("re_{at:06}"), "charge": format!("ch_{:06}", refund.trade),
         "status": status, "amount": refund.amount, "currency": trade.currency,
-        "metadata": { "order": trade.payment.to_string(), "number": refund.note },
+        "metadata": metadata, "failure_reason": (status == "failed").then_some("expired_or_canceled_card"),
     })
 }
 
 pub fn event(books: &Books, object: Value) -> Message {
+    let account = Some(books.connected).filter(|it| !it.is_empty());
     let (body, at) = (
-        json!({ "object": "event", "data": { "object": object } }),
+        json!({ "object": "event", "account": account, "data": { "object": object } }),
         now_s(),
     );
     let secret = if books.is_forger {

@@ -61,6 +61,7 @@ impl Twin for Unionpay {
                 (_, Some(at)) if books.quirk != "finds no refund" => as_found(refund(books, at)),
                 _ => code("34"),
             },
+            (_, "04") if books.refusal.is_some() => code(books.refusal.unwrap_or_default().1),
             ("/gateway/api/backTransReq.do", "04") if books.refund(&key).is_some() => code("12"),
             ("/gateway/api/backTransReq.do", "04") => {
                 assert!(is_order_number(&number, 8..=32));

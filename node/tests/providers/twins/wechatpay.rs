@@ -1,4 +1,4 @@
-//! WeChat Pay, API version 3: Native payment, refunds and the trade bill.
+//! WeChat Pay, API version 3: Native and H5 payments, refunds and the trade bill.
 
 use std::path::Path;
 
@@ -24,6 +24,7 @@ pub struct Wechatpay;
 impl Twin for Wechatpay {
     fn account(&self, api: &str, folder: &Path) -> Option<AccountConfig> {
         Some(AccountConfig::Wechatpay {
+            h5: true,
             api: api.into(),
             merchant_id: "1900001".into(),
             app_id: "wx01".into(),
@@ -45,11 +46,17 @@ impl Twin for Wechatpay {
                 let paid = books.pay(at, State::Paid, |books| {
                     notice(books, "TRANSACTION.SUCCESS", trade(books, at))
                 });
+                if let Some(back) = request.fields().get("redirect_url") {
+                    return Reply::text(paid.status, "").header("location", back);
+                }
                 // The phone that scans goes nowhere afterwards.
                 return Reply::text(if paid.status == 303 { 200 } else { 410 }, "");
             }
             _ if !is_signed(request) => error(401, "SIGN_ERROR"),
-            ["POST", "v3", "pay", "transactions", "native"] => create(books, &request.json()),
+            ["POST", .., "h5"] if books.quirk == "no H5 contract" => error(403, "NO_AUTH"),
+            ["POST", "v3", "pay", "transactions", product] => {
+                create(books, product == "h5", &request.json())
+            }
             [
                 method,
                 "v3",
@@ -72,6 +79,9 @@ impl Twin for Wechatpay {
                 None => error(404, "RESOURCE_NOT_EXISTS"),
             },
             ["POST", "v3", "refund", "domestic", "refunds"] => {
+                if let Some((status, code)) = books.refusal {
+                    return error(status, code);
+                }
                 let body = request.json();
                 let (of, number) = (
                     place(body["transaction_id"].as_str().unwrap()),
@@ -149,7 +159,8 @@ fn is_signed(request: &Request) -> bool {
         && MERCHANT.has_signed(&text, part("signature"))
 }
 
-fn create(books: &mut Books, body: &Value) -> Reply {
+fn create(books: &mut Books, is_h5: bool, body: &Value) -> Reply {
+    assert_eq!(body["scene_info"]["payer_client_ip"].is_string(), is_h5);
     let number = body["out_trade_no"].as_str().unwrap();
     assert!(is_order_number(number, 6..=32) && body["amount"]["currency"] == "CNY");
     assert_eq!(
@@ -160,7 +171,7 @@ fn create(books: &mut Books, body: &Value) -> Reply {
         books.add(Trade {
             payment: PaymentId::from_short(number).unwrap(),
             key: number.into(),
-            request: String::new(),
+            request: body.to_string(),
             amount: body["amount"]["total"].as_i64().unwrap(),
             currency: "CNY".into(),
             back: String::new(),
@@ -170,6 +181,11 @@ fn create(books: &mut Books, body: &Value) -> Reply {
     match books.trades[at].state {
         State::Paid => error(400, "ORDERPAID"),
         State::Closed => error(400, "ORDER_CLOSED"),
+        _ if books.trades[at].request.contains("h5_info") != is_h5 => error(400, "INVALID_REQUEST"),
+        _ if is_h5 => Reply::json(
+            200,
+            json!({ "h5_url": format!("{}/scan?code={at:06}", books.api) }),
+        ),
         _ => Reply::json(
             200,
             json!({ "code_url": format!("weixin://wxpay/bizpayurl?pr={at:06}") }),
@@ -178,7 +194,7 @@ fn create(books: &mut Books, body: &Value) -> Reply {
 }
 
 fn error(status: u16, code: &str) -> Reply {
-    Reply::json(status, json!({ "code": code, "message": "错误" }))
+    Reply::json(status, json!({ "code": code, "message": "错误" })).header("Request-ID", "req_1")
 }
 
 fn id(at: usize) -> String {
@@ -220,6 +236,7 @@ fn signed(books: &Books, reply: Reply) -> Reply {
         .header("Wechatpay-Timestamp", at)
         .header("Wechatpay-Nonce", "once")
         .header("Wechatpay-Serial", KEY_ID)
+        .header("Wechatpay-Signature-Type", "WECHATPAY2-SHA256-RSA2048")
         .header("Wechatpay-Signature", signature)
 }
 
@@ -237,7 +254,7 @@ fn notice(books: &Books, kind: &str, said: Value) -> Message {
     });
     signed(
         books,
-        Reply::json(0, json!({ "event_type": kind, "resource": resource })),
+        Reply::json(0, json!({ "event_type": kind, "resource_type": "encrypt-resource", "resource": resource })),
     )
     .message
 }

@@ -3,12 +3,11 @@
 
 use serde_json::Value;
 
-use super::{Paypal, link, lock, refund_state, taken, to_ours};
-use crate::PaymentId;
+use super::{Paypal, captured, link, lock, returns};
 use crate::account::text::{id, missing, plain, word};
 use crate::account::wire::{Message, Request};
-use crate::account::{Failure, Heard, paid};
-use crate::sandbox::{Charge, Dispute, DisputeState, Refund};
+use crate::account::{Failure, Heard};
+use crate::sandbox::Standing;
 use crate::signature::paypal::{Headers, check};
 use crate::signature::{Fault, is_rsa_key};
 
@@ -29,14 +28,19 @@ pub fn hear(paypal: &Paypal, news: &Message) -> Result<Heard, Failure> {
             let payment = word(&resource["purchase_units"][0]["custom_id"]).parse();
             return Ok(payment.map_or(Heard::Nothing, Heard::Approved));
         }
-        "capture" => capture(paypal, id(&resource["id"])?)?,
-        "refund" => refund(paypal, id(&resource["id"])?)?,
+        "capture" => standing(
+            paypal,
+            &paypal.get(&format!("/v2/payments/captures/{}", id(&resource["id"])?))?,
+        )?,
+        "refund" => refund(
+            paypal,
+            resource,
+            event["event_type"] == "PAYMENT.CAPTURE.REVERSED",
+        )?,
         "dispute" => dispute(paypal, id(&resource["dispute_id"])?)?,
         _ => None,
     };
-    Ok(found.map_or(Heard::Nothing, |(payment, charge)| {
-        Heard::Stands(paid(payment, vec![charge]))
-    }))
+    Ok(found.map_or(Heard::Nothing, Heard::Stands))
 }
 
 /// Returns the certificate that a callback names. Only its name is taken from the header: it is always fetched from the
@@ -68,60 +72,63 @@ fn certificate(paypal: &Paypal, url: &str) -> Result<String, Failure> {
     Ok(first.to_owned())
 }
 
-/// Reads a capture. `None`: it has brought no money, or is for no payment of ours, or paid another merchant.
-fn capture(paypal: &Paypal, name: &str) -> Result<Option<(PaymentId, Charge)>, Failure> {
-    let found = paypal.get(&format!("/v2/payments/captures/{name}"))?;
-    let payee = found["payee"]["merchant_id"].as_str();
-    match word(&found["custom_id"]).parse() {
+/// Reads a capture. It is `null` for a transaction of another PayPal product.
+fn capture(paypal: &Paypal, name: &str) -> Result<Value, Failure> {
+    let Ok(name) = plain(name) else {
+        return Ok(Value::Null);
+    };
+    Ok(paypal
+        .find(&format!("/v2/payments/captures/{name}"))?
+        .unwrap_or_default())
+}
+
+/// Returns `None` if a capture is not for one of our payments, or paid another merchant.
+fn standing(paypal: &Paypal, capture: &Value) -> Result<Option<Standing>, Failure> {
+    let payee = capture["payee"]["merchant_id"].as_str();
+    match word(&capture["custom_id"]).parse() {
         Ok(payment) if payee.is_none_or(|payee| payee == paypal.merchant_id) => {
-            Ok(taken(&found)?.map(|charge| (payment, charge)))
+            captured(payment, capture).map(Some)
         }
         _ => Ok(None),
     }
 }
 
-fn refund(paypal: &Paypal, name: &str) -> Result<Option<(PaymentId, Charge)>, Failure> {
-    let found = paypal.get(&format!("/v2/payments/refunds/{name}"))?;
-    let number = word(&found["custom_id"]).rsplit_once('.');
-    let Some(Ok(number)) = number.map(|(_, number)| number.parse()) else {
-        return Ok(None);
-    };
-    let of = link(&found, "up").and_then(|url| url.rsplit('/').next());
-    let mut captured = capture(paypal, plain(of.unwrap_or(""))?)?;
-    if let Some((_, charge)) = &mut captured {
-        let (amount, _) = to_ours(&found["amount"])?;
-        charge.refunds.push(Refund {
-            number,
-            state: refund_state(&found),
-            amount,
-        });
-    }
-    Ok(captured)
-}
-
-fn dispute(paypal: &Paypal, name: &str) -> Result<Option<(PaymentId, Charge)>, Failure> {
-    let found = paypal.get(&format!("/v1/customer/disputes/{name}"))?;
-    let of = id(&found["disputed_transactions"][0]["seller_transaction_id"])?;
-    let mut captured = capture(paypal, of)?;
-    if let Some((_, charge)) = &mut captured {
-        let (amount, _) = to_ours(&found["dispute_amount"])?;
-        charge.dispute = Some(Dispute {
-            state: dispute_state(&found),
-            amount,
-            fee: 0,
-        });
-    }
-    Ok(captured)
-}
-
-fn dispute_state(dispute: &Value) -> DisputeState {
-    match word(&dispute["dispute_outcome"]["outcome_code"]) {
-        _ if dispute["status"] != "RESOLVED" => DisputeState::Open,
-        "RESOLVED_BUYER_FAVOUR" | "ACCEPTED" => DisputeState::Lost,
-        "RESOLVED_SELLER_FAVOUR" | "RESOLVED_WITH_PAYOUT" | "CANCELED_BY_BUYER" | "DENIED" => {
-            DisputeState::Won
+fn refund(
+    paypal: &Paypal,
+    resource: &Value,
+    is_reversal: bool,
+) -> Result<Option<Standing>, Failure> {
+    let read = paypal.find(&format!("/v2/payments/refunds/{}", id(&resource["id"])?))?;
+    let found = read.as_ref().unwrap_or(resource);
+    let of = link(found, "up").and_then(|url| url.rsplit('/').next());
+    let capture = capture(paypal, of.unwrap_or(""))?;
+    let mut standing = standing(paypal, &capture)?;
+    for charge in standing.iter_mut().flat_map(|it| &mut it.charges) {
+        // The refunds API need not know a reversal. Then the capture must confirm that money has gone back.
+        if read.is_none() && (!is_reversal || capture["status"] == "COMPLETED") {
+            return Err(missing("the refund"));
         }
-        // A new dispute about the same money has taken its place.
-        _ => DisputeState::Open,
+        paypal.add_refund(charge, found, is_reversal)?;
     }
+    Ok(standing)
+}
+
+fn dispute(paypal: &Paypal, name: &str) -> Result<Option<Standing>, Failure> {
+    let found = paypal.get(&format!("{}/{name}", returns::DISPUTES))?;
+    let of = word(&found["disputed_transactions"][0]["seller_transaction_id"]);
+    let mut capture = capture(paypal, of)?;
+    // PayPal shows a capture as pending while it holds the disputed money.
+    if capture["status"] == "PENDING"
+        && matches!(
+            word(&capture["status_details"]["reason"]),
+            "BUYER_COMPLAINT" | "CHARGEBACK"
+        )
+    {
+        capture["status"] = "COMPLETED".into();
+    }
+    let mut standing = standing(paypal, &capture)?;
+    for charge in standing.iter_mut().flat_map(|it| &mut it.charges) {
+        charge.dispute = Some(returns::dispute(&found)?);
+    }
+    Ok(standing)
 }

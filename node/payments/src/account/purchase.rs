@@ -1,0 +1,154 @@
+//! What a provider's page shows and offers to the buyer, and how that is fitted into each provider's limits.
+
+use std::net::IpAddr;
+
+use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::text::cut;
+
+/// The description of a payment. Unlike its terms, this may differ between two visits; the first one usually decides.
+/// Every field may be empty, and the default makes the same requests as nodes of earlier releases.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Purchase {
+    pub event: String,
+    /// The event's local date and time.
+    pub date: String,
+    pub tickets: u32,
+    /// A language tag, such as `de` or `zh-CN`.
+    pub language: String,
+    pub email: String,
+    /// The text for the buyer's bank statement. The default is the start of the event's name.
+    pub descriptor: String,
+    /// Hides the methods that take days to confirm, such as bank debits.
+    pub is_instant_only: bool,
+    /// The buyer's address, if the buyer uses a phone's browser. It is not part of a link.
+    #[serde(skip)]
+    pub phone: Option<IpAddr>,
+}
+
+/// A statement has 22 characters, of which the account's prefix takes up to 12.
+const DESCRIPTOR_MAX: usize = 22;
+const DEFAULT_DESCRIPTOR_MAX: usize = 10;
+
+impl Purchase {
+    /// Returns a line such as `3 × Summer concert, 2030-07-01 20:00`, or `title` if the event is not known. A long name is
+    /// shortened, so that the date stays.
+    pub fn summary(&self, title: &str, bytes_max: usize) -> String {
+        // WeChat Pay and Alipay refuse characters of four bytes, such as emoji.
+        let is_gap = |it: char| it.is_whitespace() || it.is_control() || it.len_utf8() == 4;
+        let words = self.event.split(is_gap).filter(|word| !word.is_empty());
+        let name = words.collect::<Vec<_>>().join(" ");
+        if name.is_empty() {
+            return title.to_owned();
+        }
+        let count = match self.tickets {
+            0 => String::new(),
+            count => format!("{count} × "),
+        };
+        let date = match self.date.as_str() {
+            "" => String::new(),
+            date => format!(", {date}"),
+        };
+        let name = cut(&name, bytes_max.saturating_sub(count.len() + date.len()));
+        format!("{count}{name}{date}")
+    }
+
+    /// Returns the descriptor in the characters that card networks accept, unless it has no Latin letter.
+    pub(super) fn statement_text(&self) -> Option<String> {
+        let (text, length) = match self.descriptor.trim() {
+            "" => (self.event.as_str(), DEFAULT_DESCRIPTOR_MAX),
+            own => (own, DESCRIPTOR_MAX),
+        };
+        let upper = text.to_uppercase();
+        let is_kept = |it: &char| it.is_ascii_alphanumeric() || " .-".contains(*it);
+        let kept: String = upper.nfkd().filter(is_kept).collect();
+        let kept = kept.split_whitespace().collect::<Vec<_>>().join(" ");
+        Some(cut(&kept, length).to_owned()).filter(|text| text.contains(char::is_alphabetic))
+    }
+
+    /// Returns the email address, unless a provider would refuse the payment because of it.
+    pub(super) fn valid_email(&self) -> Option<&str> {
+        let email = self.email.trim();
+        let (name, host) = email.split_once('@')?;
+        let has_only = |text: &str, marks: &str| {
+            let is_allowed = |it: char| it.is_ascii_alphanumeric() || marks.contains(it);
+            (text.split('.')).all(|part| !part.is_empty() && part.chars().all(is_allowed))
+        };
+        let fits = email.len() <= 254 && name.len() <= 64 && host.contains('.');
+        (fits && has_only(name, "+-_'") && has_only(host, "-")).then_some(email)
+    }
+
+    /// Chooses among a provider's locales, which are separated by spaces: the buyer's own, or the first of that language.
+    pub(super) fn locale(&self, known: &'static str) -> Option<&'static str> {
+        let tag = self.language.trim().to_ascii_lowercase().replace('_', "-");
+        let tag = if tag.starts_with("zh-hant") {
+            "zh-tw"
+        } else {
+            &tag
+        };
+        let exact = known.split(' ').find(|it| it.eq_ignore_ascii_case(tag));
+        exact
+            .or_else(|| (known.split(' ')).find(|it| it.split('-').next() == tag.split('-').next()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(event: &str) -> Purchase {
+        Purchase {
+            event: event.into(),
+            date: "2030-07-01 20:00".into(),
+            tickets: 3,
+            ..Purchase::default()
+        }
+    }
+
+    #[test]
+    fn summary_keeps_count_and_date_within_the_limit() {
+        assert_eq!(
+            of("Summer 🎸\nconcert").summary("Tickets", 127),
+            "3 × Summer concert, 2030-07-01 20:00"
+        );
+        assert_eq!(
+            of("夏季音乐会").summary("Tickets", 31),
+            "3 × 夏季, 2030-07-01 20:00"
+        );
+        assert_eq!(of("").summary("Tickets", 127), "Tickets");
+    }
+
+    #[test]
+    fn values_that_providers_refuse_are_adapted_or_left_out() {
+        assert_eq!(
+            of("\"Größe\" <*> Live").statement_text().as_deref(),
+            Some("GROSSE LIV")
+        );
+        assert_eq!(of("音乐会 2030").statement_text(), None);
+        for (email, is_valid) in [
+            ("a.b+c@example.org", true),
+            ("a@b", false),
+            ("a b@example.org", false),
+        ] {
+            let purchase = Purchase {
+                email: email.into(),
+                ..of("")
+            };
+            assert_eq!(purchase.valid_email().is_some(), is_valid, "{email}");
+        }
+        for (language, locale) in [
+            ("DE_at", Some("de")),
+            ("zh-Hant", Some("zh-TW")),
+            ("zh-CN", Some("zh")),
+            ("", None),
+        ] {
+            let purchase = Purchase {
+                language: language.into(),
+                ..of("")
+            };
+            assert_eq!(purchase.locale("de zh zh-TW"), locale);
+        }
+    }
+}

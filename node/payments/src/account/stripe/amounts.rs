@@ -1,0 +1,98 @@
+//! Amounts as Stripe counts and limits them, and a platform's fee.
+
+use serde::{Deserialize, Serialize};
+
+use crate::account::text::{decimal, missing};
+use crate::account::{Failure, Terms};
+
+/// A connected account of a Stripe Connect platform. Charges are made directly on that account, with the platform's key.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Connect {
+    /// The account's ID, `acct_…`.
+    pub account: String,
+    /// The platform's share of each payment, in hundredths of a percent.
+    #[serde(default)]
+    pub fee_basis_points: u32,
+    /// The platform's fee for each payment, in minor units of that payment's currency.
+    #[serde(default)]
+    pub fee_fixed: i64,
+}
+
+impl Connect {
+    /// Returns the platform's fee, rounded down to what Stripe can count. It never exceeds the payment.
+    pub fn fee(&self, terms: &Terms) -> i64 {
+        let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;
+        let fee = share
+            .saturating_add(self.fee_fixed)
+            .min(terms.amount)
+            .max(0);
+        fee - fee % step(&terms.currency)
+    }
+}
+
+/// Converts the amount of a new payment, unless it is below the minimum at docs.stripe.com/currencies. For other
+/// currencies the minimum depends on the exchange rate, and Stripe checks it.
+pub fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
+    let minimum = match currency {
+        "GBP" => 30,
+        "AUD" | "BRL" | "CAD" | "CHF" | "EUR" | "INR" | "JPY" | "NZD" | "SGD" | "USD" => 50,
+        "AED" | "MYR" | "PLN" | "RON" => 200,
+        "DKK" => 250,
+        "NOK" | "SEK" => 300,
+        "HKD" => 400,
+        "MXN" | "THB" => 1_000,
+        "CZK" => 1_500,
+        "HUF" => 17_500,
+        _ => 1,
+    };
+    if amount < minimum {
+        let minimum = if currency == "JPY" {
+            minimum.to_string()
+        } else {
+            decimal(minimum)
+        };
+        return Err(Failure::Refused(format!(
+            "amount_too_small: Stripe's minimum is {minimum} {currency}"
+        )));
+    }
+    to_theirs(amount, currency)
+}
+
+/// Returns the minor units of which every amount must be a multiple.
+fn step(currency: &str) -> i64 {
+    match currency {
+        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => 10,
+        _ => ratio(currency).1,
+    }
+}
+
+/// Returns how many of Stripe's units make how many of ISO 4217.
+fn ratio(currency: &str) -> (i64, i64) {
+    match currency {
+        "ISK" | "UGX" => (100, 1),
+        "MGA" => (1, 100),
+        _ => (1, 1),
+    }
+}
+
+pub fn to_theirs(amount: i64, currency: &str) -> Result<i64, Failure> {
+    let (theirs, ours) = ratio(currency);
+    let step = step(currency);
+    let converted = (amount / ours)
+        .checked_mul(theirs)
+        .filter(|_| amount % step == 0);
+    converted.ok_or_else(|| {
+        Failure::Refused(format!(
+            "{currency} amounts must be multiples of {step} minor units"
+        ))
+    })
+}
+
+pub fn to_ours(amount: i64, currency: &str) -> Result<i64, Failure> {
+    let (theirs, ours) = ratio(currency);
+    let converted = (amount / theirs)
+        .checked_mul(ours)
+        .filter(|_| amount % theirs == 0);
+    converted.ok_or_else(|| missing("an amount"))
+}
