@@ -46,13 +46,23 @@ groups:
           summary: "{{ $value }} orders have unmatched payments that need review"
           runbook_url: "{{ $externalURL }}/user/money-unmatched.md"
       - alert: RefundsStuck
-        expr: sum(onsale_sale_payments{state="refund_due"}) > 0
+        # The refunds of a cancelled event can take longer at the provider's rate limit. They are not stuck while they fall.
+        expr: >-
+          sum(onsale_sale_payments{state="refund_due"}) > 0
+          unless sum(onsale_sale_payments{state="refund_due"} offset 2m) - sum(onsale_sale_payments{state="refund_due"}) >= 100
         for: 10m
         labels:
           severity: ticket
         annotations:
           summary: "Refunds have been pending for ten minutes ({{ $value }} orders)"
           runbook_url: "{{ $externalURL }}/user/money-unmatched.md"
+      - alert: PaymentWebhooksRejected
+        expr: sum(increase(onsale_provider_webhooks_total{outcome="rejected"}[1h])) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Payment webhooks were rejected in the last hour, so disputes and refunds may go unnoticed"
+          runbook_url: "{{ $externalURL }}/user/webhooks-rejected.md"
       - alert: ActorFailed
         expr: increase(onsale_sale_actors_failed_total[15m]) > 0
         labels:

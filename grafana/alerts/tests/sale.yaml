@@ -314,6 +314,45 @@ tests:
             exp_annotations:
               summary: "Refunds have been pending for ten minutes (3 orders)"
               runbook_url: /user/money-unmatched.md
+  - name: "RefundsStuck: silent while a cancelled event is refunded, and fires for what remains"
+    interval: 1m
+    input_series:
+      - series: 'onsale_sale_payments{instance="n1",job="onsale",size="large",state="refund_due"}'
+        values: '28002-1400x20 2x15'
+    alert_rule_test:
+      - eval_time: 19m
+        alertname: RefundsStuck
+        exp_alerts: []
+      - eval_time: 34m
+        alertname: RefundsStuck
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Refunds have been pending for ten minutes (2 orders)"
+              runbook_url: /user/money-unmatched.md
+  - name: "PaymentWebhooksRejected: one account fails while others work"
+    interval: 1m
+    input_series:
+      - series: 'onsale_provider_webhooks_total{instance="n1",job="onsale",outcome="accepted"}'
+        values: '0+500x70'
+      - series: 'onsale_provider_webhooks_total{instance="n1",job="onsale",outcome="rejected"}'
+        values: '0x4 1x65'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PaymentWebhooksRejected
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: PaymentWebhooksRejected
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Payment webhooks were rejected in the last hour, so disputes and refunds may go unnoticed"
+              runbook_url: /user/webhooks-rejected.md
+      - eval_time: 67m
+        alertname: PaymentWebhooksRejected
+        exp_alerts: []
   - name: "MoneyUnmatched: refunds are no such money"
     interval: 15s
     input_series:

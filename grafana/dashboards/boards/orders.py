@@ -83,4 +83,11 @@ BOARD = board("onsale-orders", "Orders and payments", "Orders, payments, refunds
           [("sum by (kind, outcome) (rate(onsale_notification_attempts_total{%s}[$__rate_interval]))" % HERE,
             "{{kind}} {{outcome}}")],
           unit="ops", steps=Why("it depends on the number of orders"), runbook="email-not-sent", width=24),
+    panel("Are payment webhooks accepted?", "Accepted webhooks follow payments, and none is rejected.",
+          [("sum by (outcome) (rate(onsale_provider_webhooks_total{%s}[$__rate_interval]))" % HERE, "{{outcome}}")],
+          unit="ops", steps=FOLLOWS, runbook="webhooks-rejected", width=12),
+    panel("Do requests stay within the providers' limits?", "Polls give way to buyers and refunds, and HTTP 429 is rare.",
+          [("sum by (priority) (rate(onsale_provider_requests_total{%s}[$__rate_interval]))" % HERE, "{{priority}}"),
+           ("sum(rate(onsale_provider_rate_limited_total{%s}[$__rate_interval]))" % HERE, "HTTP 429")],
+          unit="ops", steps=FOLLOWS, runbook="money-unmatched", width=12),
 ])

@@ -83,6 +83,7 @@ const PAGES: &[(&str, &str)] = pages![
     "slow-answers-burn.md",
     "standby-behind.md",
     "watchdog.md",
+    "webhooks-rejected.md",
 ];
 
 /// Ends when it is dropped.
