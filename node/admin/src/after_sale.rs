@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::order_details::WholeOrder;
-use crate::payments::ROWS_MAX;
+use crate::payment_list::ROWS_MAX;
 
 /// Returns the key of one step of a call that sends several commands.
 pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {

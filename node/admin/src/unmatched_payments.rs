@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use actors::payment_worker::{Providers as _, Terms};
 use cluster::map::{MapRejection, Stray, StrayId};
 use cluster::node::MapFailure;
-use domain::command::{Command, PaymentReference};
+use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
 use domain::rejection::Rejection;
@@ -20,7 +20,8 @@ use proto::log::v1::PutStray;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
-use crate::payments::{LEVEL, ROWS_MAX};
+use crate::payment_list::ROWS_MAX;
+use crate::payments::LEVEL;
 use crate::refusals::map_failed;
 
 impl Admin {
@@ -63,6 +64,8 @@ impl Admin {
         responses::Payments {
             open: 0,
             owing: 0,
+            stopped: 0,
+            refused: Vec::new(),
             unmatched,
             payments: (orders.into_iter().take(ROWS_MAX))
                 .map(|((event_id, order), charges)| row(event_id, order, &charges))
@@ -110,11 +113,83 @@ impl Admin {
             );
             return Err(Problem::new(Reason::NodeUnreachable, why).into());
         };
-        let payment = PaymentId {
-            event: event_id,
-            order,
+        if let [Command::Service(refusal)] = &told[..]
+            && let Service::StopRefund {
+                reason, request_id, ..
+            }
+            | Service::DelayRefund {
+                reason, request_id, ..
+            } = &**refusal
+        {
+            let why = format!(
+                "the payment provider {:?} refused the refund: {reason} (request ID {request_id:?}). Remove the cause, or \
+                 pay it another way and record that",
+                id.provider
+            );
+            return Err(Problem::new(Reason::NodeUnreachable, why).into());
+        }
+        self.update_strays(event_id, order, &told).await
+    }
+
+    /// Records that staff have paid all of such a charge back.
+    pub async fn close_stray(
+        &self,
+        event_id: u64,
+        order: u128,
+        charge: Option<&str>,
+        amount: Option<i64>,
+    ) -> Answer<responses::Applied> {
+        let map = self.parts.cluster.map();
+        let meant = Vec::from_iter(map.strays.iter().filter(|(id, stray)| {
+            (id.sale_id, id.order) == (event_id, order)
+                && charge.is_none_or(|charge| id.charge == charge.trim())
+                && amount.is_none_or(|amount| amount == stray.amount)
+        }));
+        let unclear = || {
+            Problem::bad_request(
+                "a payment for an unknown event is recorded in full. Name its charge, and omit the amount",
+            )
         };
-        self.keep_strays(payment, &told).await?;
+        let [(id, stray)] = meant[..] else {
+            return Err(unclear().into());
+        };
+        let charge = Box::new(ChargeName {
+            provider: Word::new(&id.provider).unwrap_or_default(),
+            reference: PaymentReference::new(id.charge.as_bytes()).ok_or_else(unclear)?,
+        });
+        let money = Money::new(&stray.currency, stray.amount);
+        let number = u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX);
+        let told = [
+            Command::RecordCharge {
+                order: OrderId(order),
+                charge: charge.clone(),
+                money,
+                is_open: false,
+            },
+            Command::RecordRefund {
+                order: OrderId(order),
+                charge,
+                number,
+                is_done: true,
+            },
+        ];
+        self.update_strays(event_id, order, &told).await
+    }
+
+    async fn update_strays(
+        &self,
+        event_id: u64,
+        order: u128,
+        told: &[Command<'_>],
+    ) -> Answer<responses::Applied> {
+        self.keep_strays(
+            PaymentId {
+                event: event_id,
+                order,
+            },
+            told,
+        )
+        .await?;
         Ok(responses::Applied {
             event_id,
             revision: 0,
@@ -130,6 +205,7 @@ impl Admin {
 /// Reads how each charge stands off what a sale would have recorded.
 fn strays(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
     let mut strays: Vec<PutStray> = Vec::new();
+    let mut outside = 0_i64;
     for command in commands {
         match command {
             Command::RecordCharge { charge, money, .. } => {
@@ -137,6 +213,7 @@ fn strays(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
                     provider,
                     reference,
                 } = charge.as_ref();
+                outside = 0;
                 strays.push(PutStray {
                     sale_id: payment.event,
                     order_id: payment.order.to_be_bytes().to_vec().into(),
@@ -155,6 +232,14 @@ fn strays(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
                 if let Some(stray) = strays.last_mut() {
                     stray.is_refunded = *is_done;
                     stray.failed_refunds = u32::from(*number) + u32::from(!is_done);
+                }
+            }
+            Command::Service(service) => {
+                if let Service::RecordOutsideRefund { refund, .. } = &**service
+                    && let Some(stray) = strays.last_mut().filter(|_| !refund.has_failed)
+                {
+                    outside = outside.saturating_add(refund.amount);
+                    stray.is_refunded |= outside >= stray.amount;
                 }
             }
             // No money, nothing to keep.
@@ -178,6 +263,7 @@ fn row(event_id: u64, order: u128, charges: &[(&StrayId, &Stray)]) -> responses:
         amount: 0,
         currency,
         is_open: false,
+        refusal: String::new(),
         charges: (charges.iter())
             .map(|(id, stray)| responses::Charge {
                 charge: id.charge.clone(),
@@ -185,6 +271,8 @@ fn row(event_id: u64, order: u128, charges: &[(&StrayId, &Stray)]) -> responses:
                 currency: stray.currency.clone(),
                 state: "unmatched".to_owned(),
                 failed_refunds: u16::try_from(stray.failed_refunds).unwrap_or(u16::MAX),
+                provider: id.provider.clone(),
+                ..responses::Charge::default()
             })
             .collect(),
     }

@@ -46,7 +46,7 @@ pub use self::ledger::*;
 pub use self::moves::{Moved, Moving};
 pub use self::nodes::{GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
 pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, PartnerView};
-pub use self::payments::{Charge, Payment, Payments};
+pub use self::payments::{Charge, OtherRefund, Payment, Payments, RefusedRefund};
 pub use self::prices::{Earned, Earnings, Prices};
 pub use self::privacy::*;
 pub use self::promo_codes::{CodesAdded, CodesRemoved, UnusedCode};

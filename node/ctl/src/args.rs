@@ -96,6 +96,11 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Payments,
     },
+    /// List awaited bank transfers, and pay them from a bank statement.
+    BankTransfers {
+        #[command(subcommand)]
+        verb: crate::bank_transfers::BankTransfers,
+    },
     #[command(flatten)]
     AfterSaleCommand(crate::after_sale::AfterSaleCommand),
     /// Manage the ledger, settlement and reconciliation.
@@ -250,6 +255,49 @@ pub enum Payments {
         /// Event ID or unique name. Omit it to list payments received for unknown events.
         event: Option<u64>,
     },
+    /// Show an order's charges and the state of their refunds.
+    Show {
+        /// Event ID or unique name.
+        event: u64,
+        /// Order ID.
+        order: String,
+    },
+    /// Ask the provider again for refunds that have stopped.
+    RetryRefund {
+        /// Event ID or unique name.
+        event: u64,
+        /// Order ID, from `payments list`.
+        #[arg(required_unless_present = "all")]
+        order: Option<String>,
+        /// Retry every stopped refund that `payments list` shows.
+        #[arg(long, conflicts_with_all = ["order", "charge"])]
+        all: bool,
+        /// The provider's charge ID, if the order has several.
+        #[arg(long)]
+        charge: Option<String>,
+    },
+    /// Record a refund that was made another way, so that the provider is not asked for it.
+    RecordRefund {
+        /// Event ID or unique name.
+        event: u64,
+        /// Order ID, from `payments list`.
+        order: String,
+        /// How the buyer was paid: from your own funds, or in the provider's dashboard.
+        #[arg(long, value_parser = ["bank", "provider"], ignore_case = true)]
+        method: String,
+        /// The amount, such as 12.50. The default is all that is due.
+        #[arg(long)]
+        amount: Option<String>,
+        /// The ID of the transfer or refund, without personal data.
+        #[arg(long)]
+        reference: Option<String>,
+        /// The provider's charge ID, if the order has several.
+        #[arg(long)]
+        charge: Option<String>,
+        /// Record it although the provider is still asked for it, or the charge is disputed.
+        #[arg(long)]
+        force: bool,
+    },
     /// Refund an unmatched payment.
     Refund {
         /// Event ID or unique name.
@@ -263,7 +311,7 @@ pub enum Payments {
 
 #[derive(Subcommand, Debug)]
 pub enum Tickets {
-    /// Verify a ticket code without checking the ticket in.
+    /// Verify a ticket code without checking the ticket in. Exits with 1 if it is not valid.
     Check {
         /// Event ID or unique name.
         event: u64,

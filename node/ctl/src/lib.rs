@@ -8,6 +8,7 @@ mod after_sale;
 mod apply;
 mod args;
 mod audit;
+mod bank_transfers;
 mod catalogue;
 pub mod check_in;
 mod client;
@@ -134,10 +135,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Series(verb) => series::run(&client, verb, json)?,
         args::Noun::Plan { verb } => plans::run(verb)?,
         args::Noun::Prices { verb } => prices::run(&client, verb)?,
-        args::Noun::Tickets { verb } => tickets::run(&client, verb)?,
+        args::Noun::Tickets { verb } => tickets::run(&client, verb, json)?,
         args::Noun::Payments { verb } => payments::run(&client, verb)?,
         args::Noun::AfterSaleCommand(noun) => after_sale::run(&client, noun)?,
         args::Noun::Money(verb) => ledger::run(&client, verb, json)?,
+        args::Noun::BankTransfers { verb } => bank_transfers::run(&client, verb, json)?,
         args::Noun::Audit(verb) => audit::run(&client, verb)?,
         args::Noun::Codes(verb) => promo_codes::run(&client, verb)?,
         args::Noun::Leases(verb) => leases::run(&client, verb)?,

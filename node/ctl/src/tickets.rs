@@ -7,12 +7,17 @@ use super::Shown;
 use super::args::Tickets;
 use crate::client::Client;
 
-pub fn run(client: &Client, verb: Tickets) -> anyhow::Result<Shown> {
+pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Shown> {
     match verb {
         Tickets::Check { event, code } => {
             let path = format!("/v1/events/{event}/tickets/check");
             let check: TicketCheck = client.post(&path, &json!({ "code": code }))?;
-            Shown::new(&check, told(&check))
+            let shown = Shown::new(&check, told(&check))?;
+            if !check.is_good {
+                crate::print(shown, as_json)?;
+                anyhow::bail!("the ticket is not valid");
+            }
+            Ok(shown)
         }
         Tickets::Key { event } => {
             let key: ScannerKey = client.get(&format!("/v1/events/{event}/tickets/key"))?;

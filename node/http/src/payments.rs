@@ -3,11 +3,13 @@
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
+use domain::ids::OrderId;
 use onsale_admin::Checkout;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{RefundCharge, id};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
+use onsale_finance::refunds::{self, ManualRefund, RetryRefund};
 use payments::account::wire::Message;
 use payments::signature::standard::Headers;
 
@@ -37,6 +39,15 @@ pub fn rows(rows: &mut RouteTable) {
     rows.post("/v1/events/{event_id}/payments/{order_id}/refund", needs(Refund), refund)
         .takes::<RefundCharge>().answers::<responses::Applied>()
         .says("Refunds an unmatched payment.");
+    rows.get("/v1/events/{event_id}/payments/{order_id}", needs(ReadMoney), show)
+        .answers::<responses::Payment>()
+        .says("Returns an order's charges and the state of their refunds.");
+    rows.post("/v1/events/{event_id}/payments/{order_id}/retry-refund", needs(Refund), retry_refund)
+        .takes::<RetryRefund>().answers::<responses::Applied>()
+        .says("Asks the provider again for a refund that has stopped.");
+    rows.post("/v1/events/{event_id}/payments/{order_id}/record-refund", needs(Refund), record_refund)
+        .takes::<ManualRefund>().answers::<responses::Applied>()
+        .says("Records a refund that was made another way, so that the provider is not asked for it.");
 }
 
 /// Answers with success once the news is in the log. A provider that is refused sends it again.
@@ -78,7 +89,9 @@ async fn callback(request: &HttpRequest, app: &AppState, at: Checkout, body: Vec
         .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())))
         .collect();
     let admin = std::sync::Arc::clone(&app.admin);
-    let taken = async move { admin.take_callback(&at, Message { headers, body }).await };
+    let webhook = Message { headers, body };
+    let at = admin.webhook_receiver(at, &webhook);
+    let taken = async move { admin.take_callback(&at, webhook).await };
     let taken = app.runtime.spawn(taken).await;
     let (status, text) = taken.map_err(|_panicked| {
         Problem::new(
@@ -102,6 +115,38 @@ async fn list(call: Call) -> Response {
     let event_id = call.number("event_id")?;
     call.answer(move |admin| async move { admin.payments(event_id).await })
         .await
+}
+
+fn named_order(call: &Call) -> Result<(u64, OrderId), Problem> {
+    Ok((
+        call.number("event_id")?,
+        OrderId(id("order_id", call.text("order_id"))?),
+    ))
+}
+
+async fn show(call: Call) -> Response {
+    let (event_id, order) = named_order(&call)?;
+    call.answer(move |admin| async move {
+        let payment = refunds::payment(&admin, event_id, order).await?;
+        Ok(onsale_admin::payment_list::row(&payment))
+    })
+    .await
+}
+
+async fn retry_refund(call: Call) -> Response {
+    let (event_id, order) = named_order(&call)?;
+    let (key, ask) = (call.key, call.json::<RetryRefund>()?);
+    call.answer(move |admin| async move { refunds::retry(&admin, event_id, key, order, ask).await })
+        .await
+}
+
+async fn record_refund(call: Call) -> Response {
+    let (event_id, order) = named_order(&call)?;
+    let (key, ask) = (call.key, call.json::<ManualRefund>()?);
+    call.answer(
+        move |admin| async move { refunds::record(&admin, event_id, key, order, ask).await },
+    )
+    .await
 }
 
 async fn refund(call: Call) -> Response {

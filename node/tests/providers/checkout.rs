@@ -1,10 +1,13 @@
 //! Each provider through a real node: from `StartPayment` to a paid order, its refund and the reconciled statement. Also
 //! `onsale try-provider`.
 
+mod bank_statements;
+mod refunds;
+mod try_provider;
+
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use cluster::components::{Net, WallClock};
@@ -193,6 +196,8 @@ impl House {
 fn config_file(stage: &Stage) -> PathBuf {
     let (mut config, file) = (Config::default(), stage.folder.path().join("node.toml"));
     config.payment.providers = vec![stage.config.clone()];
+    let [port, ..] = tools::local::ports::free(|_| false).unwrap();
+    config.node.http_address = format!("127.0.0.1:{port}");
     std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
     file
 }
@@ -395,48 +400,6 @@ fn a_partial_refund_reaches_unionpay_with_a_time_of_the_log() {
         stage.runtime.block_on(house.stands(&payment)).refunded,
         2_500
     );
-}
-
-#[test]
-fn try_provider_pays_and_refunds_at_each_real_provider() {
-    for name in &NAMES[1..] {
-        let stage = Stage::new(name);
-        let mut program = Command::new(PROGRAM);
-        program.args([
-            "try-provider",
-            name,
-            "--currency=CNY",
-            "--amount=201",
-            "--every-ms=10",
-            "--wait-s=90",
-            "--config",
-        ]);
-        let mut child = program
-            .arg(config_file(&stage))
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        for line in BufReader::new(child.stdout.take().unwrap()).lines() {
-            let line = line.unwrap();
-            let Some(address) = line.strip_prefix("Pay 2.01 CNY in a browser: ") else {
-                continue;
-            };
-            let page = match address.strip_prefix("file://") {
-                Some(file) => next(&Reply::text(200, std::fs::read(file).unwrap())).unwrap(),
-                None => Begun::Address(address.into()),
-            };
-            assert!(stage.pay(&page));
-        }
-        assert!(child.wait().unwrap().success(), "{name}");
-        let refunds: Vec<_> = stage
-            .server
-            .books()
-            .refunds
-            .iter()
-            .map(|refund| refund.amount)
-            .collect();
-        assert_eq!(refunds, [100, 101], "{name}");
-    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use onsale_api::text::id_text;
 use serde_json::{Value, json};
 
 use crate::Admin;
-use crate::payments::ROWS_MAX;
+use crate::payment_list::ROWS_MAX;
 
 /// The number and the sum of an event's debts of each kind.
 pub(crate) struct DebtTotals {

@@ -62,6 +62,9 @@ impl Collector {
                     order: order.0,
                 }
                 .to_string();
+                let reference = payment
+                    .transfer()
+                    .map_or(reference, |it| it.reference.clone());
                 (
                     order,
                     Source::Payment { order },
@@ -176,14 +179,18 @@ fn at_provider(
                 fee,
             });
         };
-        if let Some(dispute) = charge.dispute() {
+        // Money that is also reported as a refund or a reversal is listed as that.
+        if let Some(dispute) = charge
+            .dispute()
+            .filter(|it| it.amount > charge.overlap() || it.fee != 0)
+        {
             if dispute.stage == DisputeStage::Won {
                 add(Kind::DisputeWon, id.to_string(), dispute.amount, None, true);
             }
             add(
                 Kind::Dispute,
                 id.to_string(),
-                dispute.amount.wrapping_neg(),
+                charge.overlap().wrapping_sub(dispute.amount),
                 Some(dispute.fee),
                 true,
             );
@@ -196,6 +203,41 @@ fn at_provider(
                 None,
                 refund.is_done,
             );
+        }
+        let outside = charge.outside();
+        for refund in outside.withdrawn.iter().filter(|it| it.is_done) {
+            add(
+                Kind::Refund,
+                format!("{id}/{}", refund.number),
+                -refund.amount,
+                None,
+                true,
+            );
+        }
+        // Only the bank's own statement shows what staff paid by hand.
+        let sign = i64::from(provider == Payment::BANK_TRANSFER);
+        let manual = outside
+            .manual
+            .iter()
+            .map(|(at_ms, it)| (*at_ms, it, it.amount * sign));
+        let made = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
+        for (at_ms, refund, amount) in made
+            .map(|(at_ms, it)| (*at_ms, it, it.amount))
+            .chain(manual)
+        {
+            movements.push(Movement {
+                kind: if refund.kind == domain::OutsideKind::Reversal {
+                    Kind::Dispute
+                } else {
+                    Kind::Refund
+                },
+                theirs: refund.reference.clone(),
+                amount: -amount,
+                currency: charge.money.currency().to_owned(),
+                at_ms,
+                is_done: true,
+                fee: None,
+            });
         }
         // A failed refund comes back with the charge's amount, and is later.
         let first = times
@@ -211,7 +253,38 @@ fn at_provider(
             fee: None,
         });
     }
+    if payment.provider.is(provider) {
+        describe_slow_payment(payment, &mut movements);
+    }
     movements
+}
+
+/// Lists the money of a slow payment as statements do, which is not when or how we recorded it.
+fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
+    let charge = |amount, at_ms, is_done| Movement {
+        kind: Kind::Charge,
+        theirs: String::new(),
+        amount,
+        currency: payment.money.currency().to_owned(),
+        at_ms,
+        is_done,
+        fee: None,
+    };
+    if let Some(transfer) = payment.transfer() {
+        movements.retain(|it| it.kind != Kind::Charge || it.currency != payment.money.currency());
+        movements.extend(transfer.bookings.iter().map(|(name, amount)| {
+            let at_ms =
+                statements::transfers::booked_at_ms(&String::from_utf8_lossy(name.as_bytes()));
+            charge(*amount, at_ms.unwrap_or(payment.asked_at_ms), true)
+        }));
+    } else if payment.charges.is_empty() && (payment.is_pending() || payment.was_processing()) {
+        movements.push(charge(payment.money.amount, payment.asked_at_ms, false));
+    } else if payment.was_processing()
+        && let Some(first) = movements.iter_mut().find(|it| it.kind == Kind::Charge)
+    {
+        // A debit is listed on the day on which it was submitted.
+        first.at_ms = payment.asked_at_ms;
+    }
 }
 
 fn at_partner(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {

@@ -308,8 +308,7 @@ impl Record {
     pub fn refunded(&self) -> i128 {
         let charges = self.payment.iter().flat_map(|payment| &payment.charges);
         charges
-            .flat_map(Charge::refunds)
-            .map(|refund| i128::from(refund.amount))
+            .map(|charge: &Charge| i128::from(charge.refunded()) + i128::from(charge.owed()))
             .sum()
     }
 

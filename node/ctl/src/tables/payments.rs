@@ -1,6 +1,7 @@
 //! Payments that are not at rest.
 
 use comfy_table::CellAlignment;
+use onsale_api::ledger::shown;
 use onsale_api::responses::{Charge, Payment, Payments};
 
 use super::with;
@@ -10,14 +11,33 @@ pub fn payments(list: &Payments) -> String {
         open,
         owing,
         unmatched,
+        stopped,
+        refused,
         payments,
     } = list;
-    let counts = format!(
+    let mut counts = format!(
         "{open} pending at their provider, {owing} with a refund due, {unmatched} unmatched"
     );
+    for it in refused {
+        counts += &format!(
+            "\n{}: {} refused the payment: {}",
+            it.order_id, it.provider, it.refusal
+        );
+    }
     if payments.is_empty() {
         return counts;
     }
+    let mut text = format!("{}\n{counts}", charges(payments));
+    if *stopped > 0 {
+        text += &format!(
+            "\nOrders with a stopped refund: {stopped}. Use `payments retry-refund` or `payments record-refund`."
+        );
+    }
+    text
+}
+
+pub fn charges(payments: &[Payment]) -> String {
+    let mut notes = String::new();
     let mut table = with(&[
         "event",
         "order",
@@ -37,6 +57,7 @@ pub fn payments(list: &Payments) -> String {
             amount,
             currency,
             is_open: _,
+            refusal,
             charges,
         } = payment;
         let row = |amount: i64, currency: &str, charge: &str, is: &str| {
@@ -47,22 +68,54 @@ pub fn payments(list: &Payments) -> String {
             ]
             .map(str::to_owned)
         };
+        if !refusal.is_empty() {
+            notes += &format!("\n{order_id}: the payment was refused: {refusal}");
+        }
         if charges.is_empty() {
             table.add_row(row(*amount, currency, "", "pending"));
         }
-        for Charge {
-            charge,
-            amount,
-            currency,
-            state,
-            failed_refunds: _,
-        } in charges
-        {
-            table.add_row(row(*amount, currency, charge, state));
+        for it in charges {
+            table.add_row(row(it.amount, &it.currency, &it.charge, &it.state));
+            notes.extend(
+                refunds(it)
+                    .iter()
+                    .map(|note| format!("\n{order_id}: {note}")),
+            );
         }
     }
     if let Some(column) = table.column_mut(4) {
         column.set_cell_alignment(CellAlignment::Right);
     }
-    format!("{table}\n{counts}")
+    format!("{table}{notes}")
+}
+
+/// Describes the refunds that did not take the usual way.
+fn refunds(charge: &Charge) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (state, refunds) in [
+        ("has stopped", &charge.stopped_refunds),
+        ("is delayed", &charge.delayed_refunds),
+    ] {
+        for it in refunds {
+            let mut note = format!(
+                "a refund of {} {state}: {}",
+                shown(it.amount, &charge.currency),
+                it.reason
+            );
+            if !it.request_id.is_empty() {
+                note += &format!(" (request ID {})", it.request_id);
+            }
+            notes.push(note);
+        }
+    }
+    for it in &charge.other_refunds {
+        let state = if it.has_failed { "failed" } else { "was made" };
+        let how = format!("{} {}", it.method, it.reference);
+        notes.push(format!(
+            "a refund of {} {state} outside Onsale ({})",
+            shown(it.amount, &charge.currency),
+            how.trim_end()
+        ));
+    }
+    notes
 }

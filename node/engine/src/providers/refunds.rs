@@ -1,19 +1,150 @@
-//! Compares the amount of a provider's refund with what the sale owes under that number.
+//! Turns a provider's news about refunds into commands, and compares each amount with what the sale owes under that number.
 //!
 //! A sale that has lost a refund in a restore uses its number again. The provider takes that for a retry, and reports the
 //! lost refund. Its money counts towards the new one: a new number for the full amount would pay the same tickets twice.
 
 use actors::payment_worker::Terms;
+use domain::after_sale::TEXT_MAX;
+use domain::command::{Command, Service};
+use domain::ids::OrderId;
 use domain::sale::Due;
-use domain::{ChargeDisposition, Money, Payment};
+use domain::{ChargeDisposition, ChargeName, Money, OutsideKind, OutsideRefund, Payment};
 use payments::PaymentId;
-use payments::sandbox::{Charge, Refund, RefundState, Standing};
+use payments::sandbox::{Charge, DisputeState, Refund, RefundState, Standing};
 
 use super::{Provider, ProviderClient, Reply};
 
 const LOG_TARGET: &str = "onsale::providers::refunds";
 
+/// Returns the command that stops a refund which the provider will never make. Other steps have none.
+pub fn stop(due: &Due, why: &str) -> Vec<Command<'static>> {
+    refused(due, why, true)
+}
+
+/// Returns the command that notes why a refund has to wait.
+pub fn delay(due: &Due, why: &str) -> Vec<Command<'static>> {
+    refused(due, why, false)
+}
+
+fn refused(due: &Due, why: &str, is_final: bool) -> Vec<Command<'static>> {
+    let Due::Refund {
+        order,
+        provider,
+        reference,
+        number,
+        ..
+    } = due.clone()
+    else {
+        return Vec::new();
+    };
+    vec![refusal(
+        (
+            order,
+            ChargeName {
+                provider,
+                reference,
+            },
+            number,
+        ),
+        why,
+        is_final,
+    )]
+}
+
+fn refusal(
+    (order, charge, number): (OrderId, ChargeName, u16),
+    why: &str,
+    is_final: bool,
+) -> Command<'static> {
+    let parts = why
+        .strip_suffix(')')
+        .and_then(|why| why.rsplit_once(" (request ID "));
+    let [reason, request_id] = <[&str; 2]>::from(parts.unwrap_or((why, ""))).map(|text| {
+        let kept = text
+            .char_indices()
+            .take_while(|(at, it)| at + it.len_utf8() <= TEXT_MAX);
+        String::from_iter(kept.map(|(_, it)| it))
+    });
+    if is_final {
+        Service::StopRefund {
+            order,
+            charge,
+            number,
+            reason,
+            request_id,
+        }
+        .into()
+    } else {
+        Service::DelayRefund {
+            order,
+            charge,
+            number,
+            reason,
+            request_id,
+        }
+        .into()
+    }
+}
+
+/// Returns the command that notes why a refund failed. It has to precede the failure, which renumbers the refund.
+pub(super) fn failure_reason(
+    order: OrderId,
+    name: &ChargeName,
+    charge: &Charge,
+) -> Option<Command<'static>> {
+    let failed = charge
+        .refunds
+        .iter()
+        .filter(|it| it.state == RefundState::Failed);
+    let number = failed.map(|it| it.number).max()?;
+    Some(refusal(
+        (order, name.clone(), number),
+        charge.refund_failure.as_ref()?,
+        false,
+    ))
+}
+
 impl Provider {
+    /// Returns the commands for the money that left a charge without the sale asking for it.
+    pub(super) fn outside_refunds(
+        &self,
+        order: OrderId,
+        name: &ChargeName,
+        charge: &Charge,
+    ) -> Vec<Command<'static>> {
+        let is_won = charge
+            .dispute
+            .is_some_and(|it| it.state == DisputeState::Won);
+        // Failures come first, or a refund and its replacement could add up to the whole charge.
+        let mut all = Vec::from_iter(&charge.outside);
+        all.sort_by_key(|it| it.state != RefundState::Failed);
+        Vec::from_iter(all.into_iter().filter_map(|told| {
+            let amount = self
+                .units
+                .from_provider(&charge.currency, told.amount.min(charge.amount));
+            let kind = match (told.overlaps_dispute, told.is_reversal) {
+                (true, true) => OutsideKind::Reversal,
+                (true, false) => OutsideKind::Unspecified,
+                (false, _) => OutsideKind::Refund,
+            };
+            let refund = OutsideRefund {
+                reference: told.id.clone(),
+                amount: amount.filter(|amount| *amount > 0)?,
+                kind,
+                has_failed: told.state == RefundState::Failed
+                    || kind == OutsideKind::Reversal && is_won,
+            };
+            Some(
+                Service::RecordOutsideRefund {
+                    order,
+                    charge: name.clone(),
+                    refund,
+                }
+                .into(),
+            )
+        }))
+    }
+
     /// Drops from a webhook the completed refunds that are not known to cover what is owed. The cashier asks about those.
     ///
     /// `payment` may come from a replica that lags, because the amount under a number never changes.
@@ -31,7 +162,11 @@ impl Provider {
 
     fn check_charge(&self, charge: &mut Charge, ours: Option<&domain::Charge>) {
         let owed = |number| {
-            let part = ours?.parts().iter().find(|part| part.number == number)?;
+            let part = ours?
+                .parts()
+                .iter()
+                .chain(&ours?.outside().withdrawn)
+                .find(|part| part.number == number)?;
             self.units.to_provider(ours?.money.currency(), part.amount)
         };
         keep_paid(charge, |refund| {
@@ -39,9 +174,11 @@ impl Provider {
         });
 
         // The rest of a whole refund was paid under later numbers. If one of those fails, so has the refund.
-        if let Some(ours) =
-            ours.filter(|ours| ours.lot == ChargeDisposition::Refunded && ours.parts().is_empty())
-            && !is_repaid(charge)
+        if let Some(ours) = ours.filter(|ours| {
+            ours.lot == ChargeDisposition::Refunded
+                && ours.parts().is_empty()
+                && ours.outside().withdrawn.is_empty()
+        }) && !is_repaid(charge)
             && charge
                 .refunds
                 .iter()
@@ -103,7 +240,7 @@ impl ProviderClient {
         let advice = if is_covered {
             "The buyer now has at least what is owed. Run `onsale ctl money reconcile` before this order gets another refund"
         } else {
-            "The refund stays due. Look up the charge in the provider's console, and refund there what is neither paid nor pending"
+            "The refund stays due. Look up the charge in the provider's console, pay what is missing another way, and run `onsale ctl payments record-refund --force`"
         };
         tracing::warn!(
             target: LOG_TARGET,

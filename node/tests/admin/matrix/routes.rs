@@ -88,6 +88,8 @@ impl Row for Route {
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
+            ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/payment-accounts/") => Some("404 UNKNOWN_PATH"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
             // Lists: `organisers.rs` looks into them.
             _ => None,
@@ -254,6 +256,12 @@ impl Route {
             "{sequence}" => email(house, *event),
             "{index}" => "0".into(),
             "{report}" => "sections".into(),
+            "{account}" => {
+                let mut form = crate::providers::accounts::sample();
+                form["organiser"] = OURS.into();
+                house.done("PUT", "/v1/payment-accounts/opera", &form.to_string());
+                "opera".into()
+            }
             "{till_id}" => crate::admin::till::open(house),
             "{hall_id}" => crate::admin::halls::save(house),
             "{upload_id}" => crate::admin::profile::upload(house),
@@ -402,6 +410,10 @@ impl Route {
             }
             (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
             (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
+            (_, "/bank-transfers/statement") => {
+                return "Date,Amount,Reference\n2026-09-04,5,Rent\n".into();
+            }
+            (_, "/bank-transfers/{order_id}/receipts") => json!({}),
             (_, "/orders/{order_id}/refund-paid") => json!({ "amount": "1" }),
             (_, "/debts/{debt_id}/paid") => json!({ "kind": "refund", "amount": "1" }),
             (_, "/orders/{order_id}/receipts") => json!({ "destination": "mail", "text": "sent" }),
@@ -432,6 +444,8 @@ impl Route {
                 json!({ "categories": [{ "name": "Front", "price": 30, "floor": 20, "cap": 40, "step": 1 }] })
             }
             (_, "/price-decisions") => json!({ "proposal_id": id_text(&id()), "approve": true }),
+            (_, "/payments/{order_id}/retry-refund") => json!({}),
+            (_, "/payments/{order_id}/record-refund") => json!({ "method": "bank" }),
             (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
             (_, "/v1/partners") => json!({ "name": "Shop" }),
             (_, "/v1/profile") => {
@@ -447,6 +461,9 @@ impl Route {
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
+            (_, "/v1/payment-accounts/{account}") => json!({ "organiser": OURS, "label": "Main" }),
+            (_, "/v1/payment-accounts/{account}/test") => json!({}),
+            (_, "/payment-accounts") => json!({ "accounts": [] }),
             (_, "/v1/mail-server") => Smtp::start().settings(),
             (_, "/v1/mail-server/test") => {
                 json!({ "server": Smtp::start().settings(), "to": "eve@opera.example" })

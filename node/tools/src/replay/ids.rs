@@ -47,6 +47,12 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             | Service::DescribeTicket { order, .. }
             | Service::DescribeOrder { order, .. }
             | Service::JoinGroup { order, .. }
+            | Service::NotePayment { order, .. }
+            | Service::StopRefund { order, .. }
+            | Service::DelayRefund { order, .. }
+            | Service::RetryRefund { order, .. }
+            | Service::RecordOutsideRefund { order, .. }
+            | Service::RecordManualRefund { order, .. }
             | Service::RecordDispute { order, .. } => Some(*order),
             _ => None,
         },

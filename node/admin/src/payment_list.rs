@@ -1,0 +1,116 @@
+//! Describes payments and the state of their refunds to staff.
+
+use domain::{Charge, ChargeDisposition, OutsideKind, Payment, Sale, Stage};
+use onsale_api::responses::{self, OtherRefund, RefusedRefund};
+use onsale_api::text::id_text;
+
+/// Rows of one list.
+pub(crate) const ROWS_MAX: usize = 1_000;
+/// The refused payments that are listed, and the payments among which they are looked for while the sale waits.
+const REFUSED_MAX: usize = 20;
+const SEARCHED_MAX: usize = 50_000;
+
+pub(crate) fn list(sale: &Sale) -> responses::Payments {
+    let counts = sale.payment_counts();
+    let others = sale.busy_payments().filter(|it| !it.has_stopped_refund());
+    let recent = (0..sale.payment_places())
+        .rev()
+        .take(SEARCHED_MAX)
+        .filter_map(|place| sale.payment_at(place));
+    let mut refused =
+        Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
+    refused.sort_by_key(|it| std::cmp::Reverse(it.asked_at_ms));
+    responses::Payments {
+        refused: refused.into_iter().take(REFUSED_MAX).map(row).collect(),
+        open: counts.open,
+        owing: counts.owing,
+        unmatched: counts.unmatched,
+        stopped: sale.stopped_payments().count() as u32,
+        payments: sale
+            .stopped_payments()
+            .chain(others)
+            .take(ROWS_MAX)
+            .map(row)
+            .collect(),
+    }
+}
+
+pub fn row(payment: &Payment) -> responses::Payment {
+    let state = match payment.stage {
+        _ if payment.is_processing() => "processing",
+        Stage::Awaiting => "awaiting",
+        Stage::Paid => "paid",
+        Stage::Over => "over",
+        Stage::Unknown => "unknown",
+    };
+    responses::Payment {
+        event_id: None,
+        order_id: id_text(payment.order.0),
+        state: state.to_owned(),
+        provider: payment.provider.as_str().to_owned(),
+        amount: payment.money.amount,
+        currency: payment.money.currency().to_owned(),
+        is_open: payment.is_open,
+        refusal: payment.refusal().to_owned(),
+        charges: payment
+            .charges
+            .iter()
+            .map(|it| charge(payment, it))
+            .collect(),
+    }
+}
+
+fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
+    let state = match charge.lot {
+        _ if charge.stopped().next().is_some() => "refund stopped",
+        ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
+        ChargeDisposition::Pays if charge.refunded() < charge.money.amount => "pays",
+        ChargeDisposition::Owed => "refund due",
+        ChargeDisposition::Pays | ChargeDisposition::Refunded => "refunded",
+        ChargeDisposition::Unmatched => "unmatched",
+    };
+    let refused = |is_temporary: bool| {
+        let meant = charge
+            .refused()
+            .filter(|(_, stop)| stop.is_temporary == is_temporary);
+        Vec::from_iter(meant.map(|(refund, stop)| RefusedRefund {
+            amount: refund.amount,
+            reason: stop.reason.clone(),
+            request_id: stop.request_id.clone(),
+            at_ms: stop.at_ms,
+        }))
+    };
+    let outside = charge.outside();
+    let others = outside
+        .refunds
+        .iter()
+        .map(|it| ("provider", it))
+        .chain(outside.manual.iter().map(|it| ("bank", it)));
+    let others = others.map(|(method, (at_ms, it))| OtherRefund {
+        method: if it.kind == OutsideKind::Reversal {
+            "reversal"
+        } else {
+            method
+        }
+        .to_owned(),
+        reference: it.reference.clone(),
+        amount: it.amount,
+        has_failed: it.has_failed,
+        at_ms: *at_ms,
+    });
+    responses::Charge {
+        charge: String::from_utf8_lossy(charge.reference.as_bytes()).into_owned(),
+        amount: charge.money.amount,
+        currency: charge.money.currency().to_owned(),
+        state: state.to_owned(),
+        failed_refunds: charge
+            .failed
+            .saturating_sub((charge.parts().len() + outside.withdrawn.len()) as u16),
+        provider: payment.taker(charge).as_str().to_owned(),
+        refund_due: charge.owed(),
+        refunded: charge.refunded(),
+        stopped_refunds: refused(false),
+        delayed_refunds: refused(true),
+        other_refunds: others.collect(),
+    }
+}
