@@ -5,6 +5,8 @@
 //! `ReleaseVisitors`. It keeps nothing that must survive: after a failover the next one goes on at the
 //! rate that the room itself shows, with an empty burst. While the node has set its [`Halt`], it proposes nothing.
 
+mod payments;
+
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,11 +21,13 @@ use governor::{Quota, RateLimiter};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorStatus, SpawnErr};
 use tokio::time::{Instant, interval};
 
+use self::payments::PaymentCeiling;
 use crate::calls::Calls;
 use crate::clock::Clock;
 use crate::codec::record;
 use crate::leader_task::LeaderTask;
 use crate::metrics::SaleMetrics;
+use crate::payment_worker::Known;
 use crate::sale::{RoomLook, SaleHandle};
 
 /// Between two looks at the sale.
@@ -182,6 +186,7 @@ struct State {
     halt: Halt,
     pace: Option<Pace>,
     throttle: Throttle,
+    payments: PaymentCeiling,
     rates: Rates,
     looked: Instant,
     looks_due: Arc<AtomicU64>,
@@ -197,10 +202,12 @@ pub(crate) async fn spawn(
     clock: Arc<dyn Clock>,
     metrics: Arc<SaleMetrics>,
     halt: Halt,
+    providers: Known,
     supervisor: ActorCell,
 ) -> Result<(), SpawnErr> {
     let state = State {
         throttle: Throttle::new(None, &clock),
+        payments: PaymentCeiling::new(providers),
         looks_due: sale.flow().count_looks(),
         sale,
         clock,
@@ -287,12 +294,14 @@ impl State {
             plan,
             passed,
         } = look;
-        let ceilings = plan.ceilings;
+        let mut ceilings = plan.ceilings;
+        let payable = self.payments.per_minute(&self.sale, &room).await;
+        ceilings.per_minute = ceilings.per_minute.into_iter().chain(payable).min();
         let pace = self
             .pace
             .get_or_insert_with(|| Pace::new(ceilings).resume(recent_rate));
         pace.set_ceilings(ceilings);
-        self.throttle.set(ceilings.per_minute, &self.clock);
+        self.throttle.set(plan.ceilings.per_minute, &self.clock);
         let census = room.census;
         let since = self.looked.elapsed();
         self.looked = Instant::now();

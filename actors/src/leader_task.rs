@@ -55,14 +55,16 @@ impl LeaderTask {
         let (clock, metrics) = (Arc::clone(&around.clock), Arc::clone(&around.metrics));
         match self {
             LeaderTask::Admission => {
-                admission::spawn(sale, clock, metrics, around.halt.clone(), supervisor).await
+                let (halt, providers) = (around.halt.clone(), Arc::clone(&around.providers));
+                admission::spawn(sale, clock, metrics, halt, providers, supervisor).await
             }
             LeaderTask::Errands => {
                 tokio::spawn(outbox_worker::run(sale, Arc::clone(&around.post)));
                 Ok(())
             }
             LeaderTask::Payments => {
-                payment_worker::spawn(sale, Arc::clone(&around.providers), supervisor).await
+                tokio::spawn(payment_worker::run(sale, Arc::clone(&around.providers)));
+                Ok(())
             }
             LeaderTask::Imports => {
                 tokio::spawn(import_worker::run(sale, Arc::clone(&around.events)));

@@ -2,25 +2,27 @@
 //! records the results in the sale.
 //!
 //! Pending work is derived from the sale, so the worker has no durable state. After a failover the next one starts
-//! again, and providers recognise each payment and refund by its ID. Each provider has its own lane, so one that does
-//! not respond delays no other.
+//! again, and providers recognise each payment and refund by its ID. Each provider has one lane each for polls,
+//! closings and refunds, so a backlog in one delays no other. [`Providers`] sets the pace.
 
-use std::collections::{BTreeMap, HashMap};
-use std::sync::atomic::{AtomicBool, Ordering};
+mod schedule;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::command::{Command, Request};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::sale::{Due, Step};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::price::Word;
+use domain::sale::Due;
 use domain::{Money, Sale};
-use futures::StreamExt as _;
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorStatus, SpawnErr};
-use tokio::task::JoinHandle;
-use tokio::time::{Instant, interval};
+use futures::future::join_all;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use tokio::time::{Instant, sleep_until};
 
-use crate::bugs::{Bug, planted};
+use self::schedule::{LaneName, Schedule};
 use crate::calls::Calls;
 use crate::codec::answer::Answer;
 use crate::codec::record;
@@ -32,6 +34,22 @@ use crate::sale::SaleHandle;
 pub trait Providers: Send + Sync {
     /// Does what is due and returns what the sale has to record; `None`: the provider does not answer.
     async fn settle(&self, sale: SaleId, due: &Due, terms: Terms) -> Option<Vec<Command<'static>>>;
+
+    /// Returns whether any provider of this sale has a rate limit.
+    fn has_limits(&self, _sale: SaleId) -> bool {
+        false
+    }
+
+    /// Returns the rate at which a sale's waiting room may cause payments, given the providers of its recent ones.
+    /// A room that is admitting claims a share of each account, which it keeps by asking every second.
+    fn payments_per_minute(
+        &self,
+        _sale: SaleId,
+        _recent: &[Word],
+        _is_admitting: bool,
+    ) -> Option<u32> {
+        None
+    }
 }
 
 /// The facts by which a provider finds a payment again.
@@ -71,190 +89,109 @@ pub(crate) type Known = Arc<OnceLock<Arc<dyn Providers>>>;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// A provider tells of most payments by itself, long before this.
 const ASK_AFTER_MS: u64 = 10_000;
-/// What was asked or asked for is not asked again before.
-const REST: Duration = Duration::from_secs(30);
-/// A provider that does not answer is tried again after twice as long each time, up to this.
-const BACK_OFF_MAX: Duration = Duration::from_secs(15);
-/// Questions and refunds of one look, and how many of them are under way at once.
-const AT_ONCE: usize = 1_000;
+/// The steps that run at once in one lane.
 const TOGETHER: usize = 32;
 /// What a provider said is told to the sale within this, or asked for again.
 const RECORD_LIMIT: Duration = Duration::from_secs(5);
 
-struct PaymentWorker;
+/// One step for one order. It is never empty.
+type Job = Vec<(Terms, Due)>;
 
-struct State {
-    sale: SaleHandle,
-    providers: Known,
-    lanes: BTreeMap<String, Lane>,
-    /// Steps that somebody is at, or was a moment ago.
-    resting: Arc<HashMap<(OrderId, Step), Instant>>,
-    /// A look waits in the mailbox, which has no bound of its own.
-    is_due: Arc<AtomicBool>,
-}
-
-/// What is under way at one provider.
 #[derive(Default)]
 struct Lane {
-    /// Returns whether the provider answered.
-    work: Option<JoinHandle<bool>>,
-    failures: u32,
-    not_before: Option<Instant>,
+    /// Every look replaces the queue, so a step that is no longer due does not start.
+    queue: VecDeque<Job>,
+    running: usize,
+    /// The steps that went unanswered since the last look or answer.
+    failures: usize,
 }
 
-/// Look at the sale.
-struct Tick;
-
-/// Starts the cashier of a sale that leads; it stops by itself when nothing is due any more, or the sale does not lead.
-pub(crate) async fn spawn(
-    sale: SaleHandle,
-    providers: Known,
-    supervisor: ActorCell,
-) -> Result<(), SpawnErr> {
-    let state = State {
-        sale,
-        providers,
-        lanes: BTreeMap::new(),
-        resting: Arc::default(),
-        is_due: Arc::default(),
-    };
-    Actor::spawn_linked(None, PaymentWorker, state, supervisor).await?;
-    Ok(())
-}
-
-impl Actor for PaymentWorker {
-    type Msg = Tick;
-    type State = State;
-    type Arguments = State;
-
-    async fn pre_start(
-        &self,
-        this: ActorRef<Tick>,
-        state: State,
-    ) -> Result<State, ActorProcessingErr> {
-        tokio::spawn(tick(this, Arc::clone(&state.is_due)));
-        Ok(state)
-    }
-
-    async fn handle(
-        &self,
-        this: ActorRef<Tick>,
-        _: Tick,
-        state: &mut State,
-    ) -> Result<(), ActorProcessingErr> {
-        state.is_due.store(false, Ordering::Relaxed);
-        if !state.look().await {
-            this.stop(None);
-        }
-        Ok(())
-    }
-
-    async fn post_stop(
-        &self,
-        _: ActorRef<Tick>,
-        state: &mut State,
-    ) -> Result<(), ActorProcessingErr> {
-        state.sale.shared.leader_tasks.end(LeaderTask::Payments);
-        Ok(())
-    }
-}
-
-async fn tick(worker: ActorRef<Tick>, is_due: Arc<AtomicBool>) {
-    let mut looks = interval(LOOK_EVERY);
-    loop {
-        looks.tick().await;
-        let status = worker.get_status();
-        let has_ended = matches!(status, ActorStatus::Stopping | ActorStatus::Stopped);
-        let is_first = !is_due.swap(true, Ordering::Relaxed);
-        if has_ended || (is_first && worker.send_message(Tick).is_err()) {
-            return;
-        }
-    }
-}
-
-impl State {
-    /// Hands out what is due. Returns whether there is anything to wait for.
-    async fn look(&mut self) -> bool {
-        let now = Instant::now();
-        Arc::make_mut(&mut self.resting).retain(|_, until| *until > now);
-        let resting = Arc::clone(&self.resting);
-        let look = self.sale.read_led(move |sale, now_ms| {
-            let before_ms = now_ms.saturating_sub(ASK_AFTER_MS);
-            let is_free = |order, step| !resting.contains_key(&(order, step));
-            let due = sale.payments_due(before_ms, AT_ONCE, is_free).into_iter();
-            let due: Vec<_> = due.map(|due| (Terms::of(sale, &due), due)).collect();
-            (sale.has_payments_due(), due)
-        });
-        let Ok(Some((is_called_for, due))) = look.await else {
-            return false;
-        };
-        let mut by_provider: BTreeMap<String, Vec<(Terms, Due)>> = BTreeMap::new();
-        for (terms, due) in due {
-            let provider = due.provider().as_str().to_owned();
-            by_provider.entry(provider).or_default().push((terms, due));
-        }
-        for (provider, due) in by_provider {
-            let lane = self.lanes.entry(provider).or_default();
-            if !lane.is_free(now).await {
-                continue;
-            }
-            let until = now
-                + match planted(Bug::AskedIsDone) {
-                    true => REST * 1_000,
-                    false => REST,
-                };
-            let resting = due
-                .iter()
-                .map(|(_, due)| ((due.order(), due.step()), until));
-            Arc::make_mut(&mut self.resting).extend(resting);
-            let (sale, providers) = (self.sale.clone(), Arc::clone(&self.providers));
-            lane.work = Some(tokio::spawn(settle(sale, providers, due)));
-        }
-        is_called_for
-    }
-}
-
-impl Lane {
-    /// Returns whether the provider may be asked for more.
-    async fn is_free(&mut self, now: Instant) -> bool {
-        if let Some(work) = self.work.take_if(|work| work.is_finished()) {
-            match work.await {
-                Ok(true) => *self = Lane::default(),
-                Ok(false) | Err(_) => {
-                    let back_off = Duration::from_secs(1 << self.failures.min(10));
-                    self.failures += 1;
-                    self.not_before = Some(now + back_off.min(BACK_OFF_MAX));
+/// Runs until nothing is due, or this replica no longer leads.
+pub(crate) async fn run(sale: SaleHandle, providers: Known) {
+    let (mut schedule, mut lanes) = (Schedule::default(), BTreeMap::new());
+    let mut running = FuturesUnordered::new();
+    while let Some((updated, level)) = look(&sale, schedule, &mut lanes).await {
+        schedule = updated;
+        let next_look = Instant::now() + LOOK_EVERY;
+        loop {
+            for (name, lane) in &mut lanes {
+                // A failure keeps its place until the next look, which slows the calls to a provider that is down.
+                while lane.running + lane.failures < TOGETHER
+                    && let Some(job) = lane.queue.pop_front()
+                {
+                    let (name, key) = (name.clone(), schedule::key(&job[0].1));
+                    schedule.start(key);
+                    lane.running += 1;
+                    let task =
+                        tokio::spawn(settle(sale.clone(), Arc::clone(&providers), job, level));
+                    running.push(task.map(move |ended| (name, key, ended.unwrap_or(false))));
                 }
             }
+            let (name, key, is_answered) = tokio::select! {
+                biased;
+                () = sleep_until(next_look) => break,
+                Some(ended) = running.next() => ended,
+            };
+            schedule.end(key, is_answered, Instant::now());
+            let lane = lanes.entry(name).or_default();
+            lane.running -= 1;
+            lane.failures = if is_answered { 0 } else { lane.failures + 1 };
         }
-        self.work.is_none() && self.not_before.is_none_or(|not_before| not_before <= now)
     }
+    sale.shared.leader_tasks.end(LeaderTask::Payments);
 }
 
-/// Returns whether the provider answered at all.
-async fn settle(sale: SaleHandle, providers: Known, due: Vec<(Terms, Due)>) -> bool {
+/// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to wait for.
+async fn look(
+    sale: &SaleHandle,
+    mut schedule: Schedule,
+    lanes: &mut BTreeMap<LaneName, Lane>,
+) -> Option<(Schedule, u32)> {
+    let now = Instant::now();
+    let read = sale.read_led(move |sale, now_ms| {
+        let before_ms = now_ms.saturating_sub(ASK_AFTER_MS);
+        let free = sale.payments_due(before_ms, usize::MAX, |order, step| {
+            schedule.is_free((order, step), now)
+        });
+        let job = |step: &[Due]| -> Job {
+            step.iter()
+                .map(|due| (Terms::of(sale, due), due.clone()))
+                .collect()
+        };
+        let queues = schedule.queues(&free, now).into_iter();
+        let queues: Vec<(LaneName, VecDeque<Job>)> = queues
+            .map(|(name, steps)| (name, steps.into_iter().map(job).collect()))
+            .collect();
+        sale.has_payments_due()
+            .then_some((schedule, sale.level(), queues))
+    });
+    let (schedule, level, queues) = read.await.ok()???;
+    for lane in lanes.values_mut() {
+        lane.queue.clear();
+        lane.failures = 0;
+    }
+    for (name, queue) in queues {
+        lanes.entry(name).or_default().queue = queue;
+    }
+    Some((schedule, level))
+}
+
+/// Returns whether the provider answered every request.
+async fn settle(sale: SaleHandle, providers: Known, job: Job, level: u32) -> bool {
     let Some(providers) = providers.get() else {
         return false;
     };
-    let settled = futures::stream::iter(due).map(|(terms, due)| {
-        let sale = &sale;
-        async move {
-            let told = providers.settle(sale.id(), &due, terms).await?;
-            for command in told {
-                // The last one may close the payment: then nobody asks again.
-                if !record(sale, command).await {
-                    break;
-                }
+    let sale = &sale;
+    let settled = job.into_iter().map(|(terms, due)| async move {
+        for command in providers.settle(sale.id(), &due, terms).await? {
+            // The last one may close the payment: then nobody asks again.
+            if command.level() <= level && !record(sale, command).await {
+                break;
             }
-            Some(())
         }
+        Some(())
     });
-    let mut settled = settled.buffer_unordered(TOGETHER);
-    let mut answered = false;
-    while let Some(one) = settled.next().await {
-        answered |= one.is_some();
-    }
-    answered
+    join_all(settled).await.iter().all(Option::is_some)
 }
 
 /// Returns whether the sale has decided it. What is not recorded is asked for again.

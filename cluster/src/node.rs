@@ -24,6 +24,7 @@ mod seizure;
 mod standby;
 mod start;
 mod takeover;
+mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -87,6 +88,7 @@ pub(crate) struct Inner {
     published: Arc<Published>,
     changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
+    usage: Mutex<Vec<proto::cluster::v1::Usage>>,
     check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
     miscalled: Arc<Miscalled>,

@@ -219,6 +219,7 @@ async fn start_inner<R: AsyncRuntime>(
         log,
         snapshots,
         lingering: Default::default(),
+        usage: Default::default(),
         replicas: Arc::default(),
         peers,
         published,

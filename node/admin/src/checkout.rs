@@ -10,6 +10,7 @@ use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Begun, Failure, Heard, Terms};
 use payments::link::Link;
+use payments::sandbox::Standing;
 
 use crate::Admin;
 
@@ -18,7 +19,7 @@ const LOG_TARGET: &str = "onsale::serve::admin::checkout";
 /// A provider with its account.
 #[derive(Clone)]
 pub struct Checkout {
-    provider: Arc<Provider>,
+    pub(crate) provider: Arc<Provider>,
     pub real: Arc<Real>,
 }
 
@@ -37,15 +38,16 @@ impl Admin {
         let provider = self
             .outside
             .providers
-            .find(name)
+            .get(name)
             .filter(|_| !name.is_empty())?;
         Some(Checkout {
             real: Arc::clone(provider.real()?),
-            provider: Arc::clone(provider),
+            provider,
         })
     }
 
-    /// Returns where the buyer of a link pays.
+    /// Returns where the buyer of a link pays. The error is `Busy` at a rate limit, `BadRequest` if the provider has
+    /// refused the payment for good, and `Conflict` if the account takes no payments at present.
     pub async fn send_on(&self, at: &Checkout, link: &Link) -> Result<Begun, Problem> {
         let is_late = self.now_ms() / 1_000 >= link.until_s;
         if is_late || matches!(self.see(link.terms.id).await, Seen::Ended) {
@@ -54,8 +56,46 @@ impl Admin {
         if !link.code.is_empty() {
             return Ok(Begun::Code(link.code.clone()));
         }
-        let begun = at.real.begin(link.terms.clone(), link.until_s).await;
-        begun.map_err(|why| at.failed(&why))
+        let begun = at
+            .real
+            .begin_for(link.terms.clone(), link.until_s, link.purchase.clone())
+            .await;
+        let why = match begun {
+            Ok(begun) => return Ok(begun),
+            Err(why) => why,
+        };
+        let problem = at.failed(&why);
+        match why {
+            Failure::Refused(reason) => self.end_refused(at, &link.terms, reason).await,
+            Failure::Blocked(_) => Err(Problem::new(Reason::Conflict, problem.detail)),
+            _ => Err(problem),
+        }
+    }
+
+    /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.
+    async fn end_refused(
+        &self,
+        at: &Checkout,
+        terms: &Terms,
+        reason: String,
+    ) -> Result<Begun, Problem> {
+        // An earlier visit may have opened a page, which may even be paid.
+        let mut standing = match at.real.close_for_buyer(terms.clone()).await {
+            Ok(standing) => standing,
+            Err(Failure::Refused(_)) => Standing {
+                payment: terms.id.to_string(),
+                ..Standing::default()
+            },
+            Err(why) => return Err(at.failed(&why)),
+        };
+        let is_unpaid = standing.charges.is_empty() && !standing.is_processing;
+        standing.refusal = is_unpaid.then(|| reason.clone());
+        self.record_standing(&at.provider, standing).await?;
+        if is_unpaid {
+            Err(Problem::bad_request(reason))
+        } else {
+            Ok(Begun::Ended)
+        }
     }
 
     /// Asks about the payment of a buyer who has come back, so that the shop finds the order paid.
@@ -75,7 +115,14 @@ impl Admin {
         at: &Checkout,
         news: Message,
     ) -> Result<(u16, &'static str), Problem> {
-        let (heard, receipt) = at.real.hear(news).await.map_err(|why| match why {
+        let heard = at.real.hear(news).await;
+        match &heard {
+            Ok(_) => at.provider.note_accepted_webhook(),
+            // The provider sends it again, and then it may pass.
+            Err(Failure::Unknown(_) | Failure::Limited(_)) => {}
+            Err(why) => at.provider.note_rejected_webhook(why),
+        }
+        let (heard, receipt) = heard.map_err(|why| match why {
             Failure::Signature(fault) => Problem::new(Reason::Unauthenticated, fault.to_string()),
             why => at.failed(&why),
         })?;
@@ -83,7 +130,9 @@ impl Admin {
             Heard::Stands(standing) => self.record_standing(&at.provider, standing).await?,
             Heard::Approved(payment) => {
                 // Without a copy of the sale it is left to the sale's cashier.
-                if let Seen::Awaited(terms) = self.see(payment).await {
+                if let Seen::Awaited(terms) = self.see(payment).await
+                    && self.may_report(&at.provider, payment).await?
+                {
                     self.take_back(at, terms).await?;
                 }
             }
@@ -115,6 +164,12 @@ const SEE_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
 impl Checkout {
     fn failed(&self, why: &Failure) -> Problem {
         let provider = self.provider.name.as_str();
+        if let Failure::Limited(_) = why {
+            let detail = format!(
+                "the payment provider {provider:?} is at its rate limit. Try again shortly"
+            );
+            return Problem::new(Reason::Busy, detail);
+        }
         tracing::warn!(target: LOG_TARGET, provider, %why, "a call to a payment provider failed");
         let detail = format!(
             "the payment provider {provider:?} did not respond or refused the request. Try \

@@ -6,11 +6,9 @@ use cluster::level::Level;
 use domain::command::{Command, PaymentReference};
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::{ChargeDisposition, Payment, Sale, Stage};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
-use onsale_api::text::id_text;
 use onsale_engine::providers::{NotTaken, Provider};
 use payments::PaymentId;
 use payments::sandbox::{DisputeState, Standing};
@@ -22,9 +20,6 @@ const LOG_TARGET: &str = "onsale::serve::admin::payments";
 
 /// Older versions know no payments.
 pub(crate) const LEVEL: Level = 2;
-
-/// Rows of one list.
-pub(crate) const ROWS_MAX: usize = 1_000;
 
 /// What providers send has no key: told again, it changes nothing.
 const NO_KEY: IdempotencyKey = IdempotencyKey(0);
@@ -40,7 +35,7 @@ impl Admin {
         let known = self
             .outside
             .providers
-            .find(provider)
+            .get(provider)
             .filter(|_| !provider.is_empty());
         let known = known.ok_or_else(|| {
             Problem::new(
@@ -49,13 +44,15 @@ impl Admin {
             )
         })?;
         let standing = known.verify(headers, body, self.now_ms()).map_err(|why| {
+            known.note_rejected_webhook(&why);
             let reason = match why {
                 NotTaken::Signature(_) => Reason::Unauthenticated,
                 NotTaken::Unreadable | NotTaken::NotOurs(_) => Reason::BadRequest,
             };
             Problem::new(reason, why.to_string())
         })?;
-        Ok((Arc::clone(known), standing))
+        known.note_accepted_webhook();
+        Ok((known, standing))
     }
 
     /// Records the state of a payment as its provider reports it, after checking the amounts of its refunds.
@@ -64,6 +61,11 @@ impl Admin {
         provider: &Provider,
         mut standing: Standing,
     ) -> Result<(), Problem> {
+        if let Ok(id) = standing.payment.parse()
+            && !self.may_report(provider, id).await?
+        {
+            return Ok(());
+        }
         if standing.charges.iter().any(|it| !it.refunds.is_empty())
             && let Ok(id) = standing.payment.parse()
         {
@@ -89,10 +91,16 @@ impl Admin {
         payment: PaymentId,
         commands: Vec<Command<'static>>,
     ) -> Result<(), Problem> {
+        // `try-provider` pays for event 0, and refunds the money itself.
+        if payment.event == 0 {
+            return Ok(());
+        }
         if !self.knows(payment.event) {
             return self.keep_strays(payment, &commands).await;
         }
-        for command in commands {
+        // Until an upgrade is finished, the sale records what the older release would.
+        let level = self.parts.cluster.map().log_level().max(LEVEL);
+        for command in commands.into_iter().filter(|it| it.level() <= level) {
             match self.command(payment.event, NO_KEY, command).await {
                 Ok(_) => {}
                 Err(Refusal::Problem(problem)) if is_settled(&problem) => {}
@@ -118,7 +126,7 @@ impl Admin {
             }
         }
         let handle = self.leading_replica(event_id)?;
-        let read = handle.read(list).await;
+        let read = handle.read(crate::payment_list::list).await;
         read.map_err(|failure| self.read_failed(failure))
     }
 
@@ -146,48 +154,4 @@ impl Admin {
 /// Returns whether sending the news again would change nothing.
 fn is_settled(problem: &Problem) -> bool {
     *problem.reason == *Problem::rejected(Rejection::UnknownPayment).reason
-}
-
-fn list(sale: &Sale) -> responses::Payments {
-    let counts = sale.payment_counts();
-    let rows = sale.busy_payments().take(ROWS_MAX).map(row);
-    responses::Payments {
-        open: counts.open,
-        owing: counts.owing,
-        unmatched: counts.unmatched,
-        payments: rows.collect(),
-    }
-}
-
-fn row(payment: &Payment) -> responses::Payment {
-    let state = match payment.stage {
-        Stage::Awaiting => "awaiting",
-        Stage::Paid => "paid",
-        Stage::Over => "over",
-        Stage::Unknown => "unknown",
-    };
-    let charges = payment.charges.iter().map(|charge| responses::Charge {
-        charge: String::from_utf8_lossy(charge.reference.as_bytes()).into_owned(),
-        amount: charge.money.amount,
-        currency: charge.money.currency().to_owned(),
-        state: match charge.lot {
-            ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
-            ChargeDisposition::Pays => "pays",
-            ChargeDisposition::Owed => "refund due",
-            ChargeDisposition::Refunded => "refunded",
-            ChargeDisposition::Unmatched => "unmatched",
-        }
-        .to_owned(),
-        failed_refunds: charge.failed.saturating_sub(charge.parts().len() as u16),
-    });
-    responses::Payment {
-        event_id: None,
-        order_id: id_text(payment.order.0),
-        state: state.to_owned(),
-        provider: payment.provider.as_str().to_owned(),
-        amount: payment.money.amount,
-        currency: payment.money.currency().to_owned(),
-        is_open: payment.is_open,
-        charges: charges.collect(),
-    }
 }

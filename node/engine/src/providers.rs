@@ -1,15 +1,20 @@
 //! Payment providers as the nodes are configured with them: where buyers pay, what their news say, and what a sale's
 //! cashier does there. The sandbox is called from here, and real providers through [`Real`].
 
+mod budget;
 pub mod built_in;
 mod config;
 pub mod page;
 mod real;
 mod refunds;
+mod registry;
+pub mod stored;
+pub mod watch;
+mod webhooks;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actors::payment_worker;
@@ -20,8 +25,8 @@ use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
 use domain::sale::Due;
 use domain::{ChargeName, Dispute, DisputeStage, Money};
-use onsale_auth::breaker::{Breaker, Breakers, Kind, Standing as BreakerStanding};
-use payments::account::{Failure, Refunding, Terms};
+use onsale_auth::breaker::{Breaker, Standing as BreakerStanding};
+use payments::account::{Failure, Purchase, Refunding, Terms};
 use payments::link::Link;
 use payments::sandbox::{
     Ask, AskRefund, DisputeState, PAGE, PAYMENTS, REFUNDS, Refund, RefundState, Standing,
@@ -30,20 +35,23 @@ use payments::signature::Fault;
 use payments::signature::standard::{self, Headers, Key};
 use payments::units::Units;
 use payments::{NoPaymentId, PaymentId};
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep_until, timeout};
 
+use self::budget::{Budget, Priority};
 use crate::forward::{Forward, Hop};
 
 pub use self::config::PaymentConfig;
 pub use self::config::ProviderConfig;
 pub use self::real::Real;
+pub use self::registry::Providers;
+pub use self::webhooks::WebhookCounts;
 
 const LOG_TARGET: &str = "onsale::providers";
 
 /// Longer answers are none.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct Provider {
     pub name: Word,
     /// Where buyers' browsers find it.
@@ -58,7 +66,28 @@ pub struct Provider {
     /// `None`: it is a sandbox.
     real: Option<Arc<Real>>,
     breaker: Breaker,
+    budget: Arc<Budget>,
+    webhooks: Arc<Mutex<webhooks::Webhooks>>,
 }
+
+impl PartialEq for Provider {
+    fn eq(&self, other: &Provider) -> bool {
+        let [ours, theirs] = [self, other].map(|it| {
+            let sandbox = (&it.address, &it.units, it.answer_limit);
+            (
+                it.name,
+                &it.page,
+                &it.secret,
+                sandbox,
+                &it.real,
+                &it.breaker,
+            )
+        });
+        ours == theirs
+    }
+}
+
+impl Eq for Provider {}
 
 impl std::fmt::Debug for Provider {
     /// Without its secret.
@@ -73,63 +102,7 @@ pub struct PageOptions {
     pub back: String,
     /// As `name=value&…`.
     pub options: String,
-}
-
-/// In the sequence in which they are configured.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Providers(Vec<Arc<Provider>>);
-
-impl From<&PaymentConfig> for Providers {
-    /// Makes them without breakers.
-    fn from(config: &PaymentConfig) -> Providers {
-        Providers::new(config, |_| Breaker::default())
-    }
-}
-
-impl Providers {
-    /// Makes them with the node's breakers.
-    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
-        Providers::new(config, |name| breakers.of(Kind::Payment, name))
-    }
-
-    fn new(config: &PaymentConfig, breaker_of: impl Fn(&str) -> Breaker) -> Providers {
-        let provider = |config: &ProviderConfig| {
-            let breaker = breaker_of(&config.name);
-            Arc::new(Provider {
-                name: Word::new(&config.name).unwrap_or_default(),
-                page: config.page.trim_end_matches('/').to_owned(),
-                address: config.address.clone(),
-                key: Key::read(&config.secret),
-                secret: config.secret.clone(),
-                units: Units(config.decimals.clone()),
-                answer_limit: config.timeout(),
-                real: Real::of(config, &breaker).map(Arc::new),
-                breaker,
-            })
-        };
-        Providers(config.providers.iter().map(provider).collect())
-    }
-
-    /// Finds a provider by its name; without one the first.
-    pub fn find(&self, name: &str) -> Option<&Arc<Provider>> {
-        let is_meant = |provider: &&Arc<Provider>| name.is_empty() || provider.name.is(name);
-        self.0.iter().find(is_meant)
-    }
-
-    /// Reads the keys of all accounts, so that a node with a wrong file does not start.
-    pub fn open(&self) -> anyhow::Result<()> {
-        self.0.iter().try_for_each(|provider| provider.open())
-    }
-
-    /// Returns whether buyers of an event are offered the built-in sandbox. A configured sandbox replaces it.
-    pub fn offers_built_in(&self, test_mode: bool) -> bool {
-        test_mode && self.0.iter().all(|provider| provider.real.is_some())
-    }
-
-    pub fn names(&self) -> Vec<&str> {
-        let names = self.0.iter().map(|provider| provider.name.as_str());
-        names.collect()
-    }
+    pub purchase: Purchase,
 }
 
 /// Why news of a provider are not taken.
@@ -144,6 +117,24 @@ pub enum NotTaken {
 }
 
 impl Provider {
+    pub fn new(config: &ProviderConfig, breaker: Breaker) -> Provider {
+        let kind = config.account.as_ref().map(|account| account.kind());
+        let budget = Arc::new(Budget::new(kind, config.requests_per_s));
+        Provider {
+            name: Word::new(&config.name).unwrap_or_default(),
+            page: config.page.trim_end_matches('/').to_owned(),
+            address: config.address.clone(),
+            key: Key::read(&config.secret),
+            secret: config.secret.clone(),
+            units: Units(config.decimals.clone()),
+            answer_limit: config.timeout(),
+            real: Real::of(config, &breaker, &budget).map(Arc::new),
+            breaker,
+            budget,
+            webhooks: Arc::default(),
+        }
+    }
+
     pub fn real(&self) -> Option<&Arc<Real>> {
         self.real.as_ref()
     }
@@ -169,6 +160,7 @@ impl Provider {
                 until_s: until_ms / 1_000,
                 back: wishes.back.clone(),
                 code: String::new(),
+                purchase: wishes.purchase.clone(),
             };
             return real.takes(&link.terms).then(|| real.page(&link));
         }
@@ -234,6 +226,8 @@ impl Provider {
                 // recording breaks off.
                 is_open: standing.is_open || left > 0,
             });
+            commands.extend(refunds::failure_reason(order, &name, charge));
+            let outside = self.outside_refunds(order, &name, charge);
             let ended =
                 charge
                     .refunds
@@ -274,6 +268,24 @@ impl Provider {
                     .into(),
                 );
             }
+            commands.extend(outside);
+        }
+        let refused = standing
+            .refusal
+            .as_deref()
+            .map(domain::PaymentNote::refused);
+        let pending = standing
+            .is_processing
+            .then_some(domain::PaymentNote::Pending);
+        for note in refused.into_iter().chain(pending) {
+            commands.push(
+                Service::NotePayment {
+                    order,
+                    provider: self.name,
+                    note,
+                }
+                .into(),
+            );
         }
         if !standing.is_open && standing.charges.is_empty() {
             let provider = self.name;
@@ -310,7 +322,22 @@ impl ProviderClient {
             ],
             body,
         };
+        let priority = if method == "GET" {
+            Priority::Poll
+        } else {
+            Priority::Bulk
+        };
+        let (budget, now) = (&provider.budget, Instant::now());
+        let turn = budget
+            .reserve(method, priority, now, now + wire::PATIENCE)
+            .ok()?;
+        if turn > now {
+            sleep_until(turn).await;
+        }
         let permit = provider.breaker.admit_behind_probe().await.ok()?;
+        if !budget.spend(method, priority, Instant::now()) {
+            return None;
+        }
         let mut has_answered = false;
         let whole = async {
             let mut passed = self.forward.send(&provider.address, hop).await.ok()?;
@@ -322,6 +349,15 @@ impl ProviderClient {
                 }
             }
             has_answered = wire::is_up(passed.status);
+            let retry_after = passed
+                .headers
+                .iter()
+                .find(|(name, _)| name == "retry-after");
+            let retry_after = retry_after.map_or("", |(_, value)| value);
+            budget.observe(method, priority, passed.status, retry_after, Instant::now());
+            if passed.status == 429 {
+                return None;
+            }
             if passed.status != 200 {
                 let (provider, status) = (provider.name.as_str(), passed.status);
                 tracing::warn!(target: LOG_TARGET, provider, status, asked, "a payment provider refused a request");
@@ -337,16 +373,54 @@ impl ProviderClient {
 
 #[async_trait]
 impl payment_worker::Providers for ProviderClient {
+    fn has_limits(&self, sale: SaleId) -> bool {
+        self.providers
+            .of_event(sale)
+            .iter()
+            .any(|it| it.budget.is_limited())
+    }
+
+    fn payments_per_minute(
+        &self,
+        sale: SaleId,
+        recent: &[Word],
+        is_admitting: bool,
+    ) -> Option<u32> {
+        let rates = self
+            .providers
+            .of_event(sale)
+            .into_iter()
+            .filter_map(|provider| {
+                // Until buyers have chosen, any account may get all of them.
+                let share = match recent.iter().filter(|name| **name == provider.name).count() {
+                    _ if recent.is_empty() => 1.0,
+                    0 => return None,
+                    chosen => chosen as f64 / recent.len() as f64,
+                };
+                let per_s = provider
+                    .budget
+                    .payments_per_s(sale.0, is_admitting, Instant::now())
+                    / share;
+                per_s.is_finite().then(|| (per_s * 60.0).ceil() as u32)
+            });
+        rates.min()
+    }
+
     async fn settle(
         &self,
         sale: SaleId,
         due: &Due,
         told: payment_worker::Terms,
     ) -> Option<Vec<Command<'static>>> {
+        if due.provider().is(domain::Payment::BANK_TRANSFER) {
+            let reason =
+                "this was paid by bank transfer. Transfer the money back, and record the refund";
+            return Some(refunds::stop(due, reason));
+        }
         if due.provider().is(built_in::NAME) {
             return Some(built_in::settle(due));
         }
-        let provider = self.providers.find(due.provider().as_str())?;
+        let provider = &*self.providers.for_event(sale, due.provider().as_str())?;
         let order = due.order().0;
         let payment = PaymentId {
             event: sale.0,
@@ -354,8 +428,9 @@ impl payment_worker::Providers for ProviderClient {
         };
         let mut standing = match self.call(provider, payment, due, told).await? {
             Reply::Stands(standing) => standing,
-            // A refusal is an answer, so other payments go on at full pace. This step stays due.
-            Reply::Refused => return Some(Vec::new()),
+            Reply::Refused(why) => return Some(refunds::stop(due, &why)),
+            // This is an answer, so other payments go on at full pace. The step stays due.
+            Reply::Blocked(why) => return Some(refunds::delay(due, &why)),
         };
         for charge in &mut standing.charges {
             let paid = self.paid_refund(provider, payment, due, told, charge).await;
@@ -368,7 +443,8 @@ impl payment_worker::Providers for ProviderClient {
 
 enum Reply {
     Stands(Standing),
-    Refused,
+    Refused(String),
+    Blocked(String),
 }
 
 impl ProviderClient {
@@ -385,10 +461,15 @@ impl ProviderClient {
             drop(provider.breaker.admit_behind_probe().await.ok()?);
             return match settle_at(real, payment, due, told).await {
                 Ok(standing) => Some(Reply::Stands(standing)),
+                Err(Failure::Limited(_)) => None,
                 Err(why) => {
                     let provider = provider.name.as_str();
                     tracing::warn!(target: LOG_TARGET, provider, %payment, %why, "a call to a payment provider failed");
-                    matches!(why, Failure::Refused(_)).then_some(Reply::Refused)
+                    match why {
+                        Failure::Refused(why) => Some(Reply::Refused(why)),
+                        Failure::Blocked(why) => Some(Reply::Blocked(why)),
+                        _ => None,
+                    }
                 }
             };
         }

@@ -1,10 +1,12 @@
 //! The pages that a buyer's browser passes on its way to a real payment provider and back. They need no key, for each
 //! address is sealed.
 
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use actix_web::http::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION, REFERRER_POLICY, SET_COOKIE,
+    USER_AGENT,
 };
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
@@ -57,31 +59,108 @@ fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Probl
 }
 
 async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (at, link) = open(&request, &app)?;
+    let (at, mut link) = open(&request, &app)?;
+    link.purchase.phone = phone_address(&request);
     let (admin, asked) = (Arc::clone(&app.admin), (at.clone(), link.clone()));
     let begun = app
         .runtime
         .spawn(async move { admin.send_on(&asked.0, &asked.1).await });
-    let Ok(Ok(begun)) = begun.await else {
-        let text = page::notice(
-            "The payment provider cannot be reached. Load this page again in a moment.",
-        );
-        return Ok(answer(StatusCode::SERVICE_UNAVAILABLE).body(text));
+    let begun = match begun.await {
+        Ok(Ok(begun)) => begun,
+        Ok(Err(problem)) => return Ok(not_begun(&problem, &link.back)),
+        Err(_panicked) => {
+            return Err(Problem::new(
+                Reason::Internal,
+                "the request failed unexpectedly: check the node's log",
+            ));
+        }
     };
     let back = at.real.back(&link.terms);
     let mut response = answer(StatusCode::OK);
-    response.insert_header((SET_COOKIE, cookie(&back, &at.real.seal(&link))));
+    let kept = Link {
+        purchase: Default::default(),
+        ..link.clone()
+    };
+    response.insert_header((SET_COOKIE, cookie(&back, &at.real.seal(&kept))));
     Ok(match begun {
+        Begun::Address(url) if at.real.checks_referrer() => response.body(page::link(&url)),
         Begun::Address(url) => redirect(response, &url),
         Begun::Ended => redirect(response, &back),
         Begun::Form(url, fields) => response.body(page::form(&url, &fields)),
         Begun::Code(code) => {
-            let text = page::code(at.real.title(), &link.terms, &code, &back);
+            let text = page::code(
+                &link.purchase.summary(at.real.title(), usize::MAX),
+                &link.terms,
+                &code,
+                &back,
+            );
             let again = at.real.page(&Link { code, ..link });
             response.insert_header(("refresh", format!("{LOOK_EVERY_S}; url={}", ascii(&again))));
             response.body(text)
         }
     })
+}
+
+/// Returns the buyer's address if the browser is a phone's. Any proxy's header is believed: the address goes only to the
+/// provider, which compares it with the one that it sees.
+fn phone_address(request: &HttpRequest) -> Option<IpAddr> {
+    let agent = String::from_utf8_lossy(request.headers().get(USER_AGENT)?.as_bytes());
+    // WeChat's own browser opens neither provider's mobile product.
+    if !["Mobi", "Android", "iPhone", "iPad"]
+        .iter()
+        .any(|word| agent.contains(word))
+        || agent.contains("MicroMessenger")
+    {
+        return None;
+    }
+    let forwarded = request
+        .connection_info()
+        .realip_remote_addr()
+        .and_then(|text| {
+            let with_port = text.parse::<SocketAddr>().map(|it| it.ip());
+            with_port.or_else(|_| text.parse()).ok()
+        });
+    Some(
+        forwarded
+            .or(request.peer_addr().map(|it| it.ip()))?
+            .to_canonical(),
+    )
+}
+
+/// Tells the buyer whether to wait, to reload, or to choose another method.
+fn not_begun(problem: &Problem, shop: &str) -> HttpResponse {
+    let mut response = answer(StatusCode::UNPROCESSABLE_ENTITY);
+    let lines: &[&str] = if problem.is(Reason::Busy) {
+        response
+            .status(StatusCode::ACCEPTED)
+            .insert_header(("refresh", LOOK_EVERY_S.to_string()));
+        &[
+            "Many people are paying right now. This page continues automatically.",
+            "当前付款人数较多，本页面将自动继续。",
+        ]
+    } else if problem.is(Reason::BadRequest) {
+        if !shop.is_empty() {
+            // The payment has the reason, and the shop offers another try.
+            return redirect(response, shop);
+        }
+        &[
+            "The provider has refused this payment. Return to the shop and choose another method.",
+            "支付服务商拒绝了这笔付款。请返回商店并选择其他支付方式。",
+            &problem.detail,
+        ]
+    } else if problem.is(Reason::Conflict) {
+        &[
+            "The organiser cannot accept this payment method at present. Return to the shop and choose another.",
+            "主办方目前无法接受此支付方式。请返回商店并选择其他方式。",
+        ]
+    } else {
+        response.status(StatusCode::SERVICE_UNAVAILABLE);
+        &[
+            "The payment provider cannot be reached. Load this page again in a moment.",
+            "无法连接支付服务商。请稍后重新加载本页面。",
+        ]
+    };
+    response.body(page::explanation(lines, shop))
 }
 
 async fn take_back(request: HttpRequest, app: Data<AppState>) -> Response {
@@ -96,12 +175,18 @@ async fn take_back(request: HttpRequest, app: Data<AppState>) -> Response {
                 .unseal(pair.trim().strip_prefix(SHOP)?.strip_prefix('=')?)
         })
         .find(|link| link.terms == terms && !link.back.is_empty());
-    let admin = Arc::clone(&app.admin);
+    let (admin, real, payment) = (Arc::clone(&app.admin), Arc::clone(&at.real), terms.id);
     // After a failure the callback or the cashier records it, and the buyer goes to the shop all the same.
     let _ = app
         .runtime
         .spawn(async move { admin.take_back(&at, terms).await })
         .await;
+    // PayPal returns a buyer who cancels with a token and without a payer.
+    let query = request.query_string();
+    let has_cancelled = query.contains("token=") && !query.contains("PayerID=");
+    if let Some(url) = real.page_to_revisit(payment).filter(|_| !has_cancelled) {
+        return Ok(redirect(answer(StatusCode::OK), &url));
+    }
     Ok(match shop {
         Some(link) => redirect(answer(StatusCode::OK), &link.back),
         None => answer(StatusCode::OK).body(page::notice("Return to the shop to see your order.")),

@@ -133,6 +133,7 @@ impl Engine {
             forward: Forward::new(Arc::clone(&components.net)),
         }));
         let place = Arc::new(ClusterRouter::new(Arc::clone(&sales)).sealing_with(master));
+        bounds.providers.follow(&place);
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);
         let tracer = Tracer::new(node_id, wall, components.seed, &tracing, registry)?;
@@ -158,6 +159,12 @@ impl Engine {
             cluster.clone(),
         ));
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
+        onsale_engine::providers::watch::spawn(
+            bounds.providers.clone(),
+            Arc::downgrade(&sales),
+            cluster.clone(),
+            registry,
+        )?;
         if shelf.is_some() {
             let sales = Arc::downgrade(&sales);
             tokio::spawn(onsale_engine::archive::go_rounds(

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use payments::account::wire::Message;
 use serde_json::Value;
 
+use crate::providers::limits::Limits;
 use crate::providers::twins::{Books, Twin};
 
 /// The header by which a buyer passes the faults.
@@ -40,6 +41,7 @@ pub struct Reply {
 #[derive(Clone)]
 pub struct Server {
     pub twin: Arc<dyn Twin>,
+    pub limits: Arc<Limits>,
     books: Arc<Mutex<Books>>,
 }
 
@@ -50,6 +52,7 @@ impl Server {
         let api = format!("http://{}", listener.local_addr().unwrap());
         let server = Server {
             twin: twin(&api),
+            limits: Arc::default(),
             books: Arc::new(Mutex::new(Books::new(api))),
         };
         let serving = server.clone();
@@ -68,6 +71,7 @@ impl Server {
 
     fn serve(&self, mut stream: TcpStream) -> Option<()> {
         let request = read(&stream)?;
+        let is_allowed = !request.header(BUYER).is_empty() || self.limits.admit(&request);
         let mut books = self.books();
         let mut fault = None;
         if request.header(BUYER).is_empty() && request.path() != "/news" {
@@ -79,11 +83,13 @@ impl Server {
                 .map(|(_, fault)| fault);
         }
         let mut reply = match fault {
+            _ if !is_allowed => Reply::text(429, ""),
             Some(Fault::Busy(status, pause_s)) => {
                 Reply::text(status, "").header("retry-after", pause_s)
             }
             _ => self.twin.answer(&mut books, &request),
         };
+        crate::providers::transcript::record(&books, &request, &reply);
         drop(books);
         match fault {
             Some(Fault::Lost) => return None,

@@ -6,18 +6,39 @@ use payments::account::Terms;
 use sha2::{Digest as _, Sha256};
 
 const SUBMIT: &str = "document.forms[0].submit()";
+const FOLLOW: &str = "location.replace(document.links[0].href)";
 
 /// Returns the content security policy of these pages.
 pub fn policy() -> String {
-    let script = STANDARD.encode(Sha256::digest(SUBMIT));
+    let [submit, follow] = [SUBMIT, FOLLOW].map(|script| STANDARD.encode(Sha256::digest(script)));
     format!(
-        "default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-{script}'; base-uri 'none'; \
-         frame-ancestors 'none'"
+        "default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-{submit}' 'sha256-{follow}'; \
+         base-uri 'none'; frame-ancestors 'none'"
     )
 }
 
 pub fn notice(text: &str) -> String {
-    whole(&format!("<p>{}</p>", escaped(text)))
+    explanation(&[text], "")
+}
+
+/// Makes a page of paragraphs, with a link to the shop if its address is known.
+pub fn explanation(lines: &[&str], shop: &str) -> String {
+    let mut lines: Vec<String> = lines.iter().map(|line| escaped(line)).collect();
+    if !shop.is_empty() {
+        lines.push(format!(
+            "<a href=\"{}\">返回商店 · Back to the shop</a>",
+            escaped(shop)
+        ));
+    }
+    whole(&format!("<p>{}</p>", lines.join("</p><p>")))
+}
+
+/// Makes a link that follows itself. Unlike a redirect, it makes this page the referrer.
+pub fn link(url: &str) -> String {
+    whole(&format!(
+        "<a href=\"{}\">继续支付 · Continue to pay</a><script>{FOLLOW}</script>",
+        escaped(url)
+    ))
 }
 
 /// Makes a form that posts itself to the provider.

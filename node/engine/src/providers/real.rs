@@ -2,32 +2,33 @@
 //! of threads.
 
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
 use onsale_auth::breaker::Breaker;
 use payments::account::wire::Message;
 use payments::account::{
-    Account, AccountConfig, Begun, Date, Failure, Heard, Refunding, Shop, Terms,
+    Account, AccountConfig, Begun, Date, Failure, Heard, Purchase, Refunding, Shop, Terms,
 };
 use payments::link::Link;
 use payments::sandbox::Standing;
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::ProviderConfig;
-use super::wire::{Https, watched};
+use super::budget::{Budget, Priority};
+use super::wire::{Https, PATIENCE, exhausted, is_up, watched};
 
-/// Steps under way at once. Callbacks have turns of their own, for anybody can send one.
-const STEPS_MAX: usize = 64;
+/// Steps under way at once, by priority. Callbacks have turns of their own, for anybody can send one.
+const STEPS_MAX: [usize; 3] = [64, 32, 8];
 const CALLBACKS_MAX: usize = 32;
-/// A step may take as long as this many requests, its wait for a turn included.
+/// Apart from waiting for the budget, a step may take as long as this many requests.
 const REQUESTS_A_STEP: u32 = 6;
 
 pub struct Real {
     config: ProviderConfig,
     settings: AccountConfig,
     account: OnceLock<Result<Arc<dyn Account>, String>>,
-    steps: Arc<Semaphore>,
+    budget: Arc<Budget>,
+    steps: [Arc<Semaphore>; 3],
     callbacks: Arc<Semaphore>,
     /// For steps. Callbacks are always heard.
     breaker: Breaker,
@@ -43,12 +44,17 @@ impl Eq for Real {}
 
 impl Real {
     /// Returns `None` for a sandbox.
-    pub(super) fn of(config: &ProviderConfig, breaker: &Breaker) -> Option<Real> {
+    pub(super) fn of(
+        config: &ProviderConfig,
+        breaker: &Breaker,
+        budget: &Arc<Budget>,
+    ) -> Option<Real> {
         Some(Real {
             settings: config.account.clone()?,
             config: config.clone(),
             account: OnceLock::new(),
-            steps: Arc::new(Semaphore::new(STEPS_MAX)),
+            budget: Arc::clone(budget),
+            steps: STEPS_MAX.map(|most| Arc::new(Semaphore::new(most))),
             callbacks: Arc::new(Semaphore::new(CALLBACKS_MAX)),
             breaker: breaker.clone(),
         })
@@ -95,9 +101,14 @@ impl Real {
 
     pub(super) fn account(&self) -> Result<Arc<dyn Account>, String> {
         let open = || {
-            let wire = Https::new(self.config.timeout(), STEPS_MAX);
+            let wire = Https::new(
+                self.config.destination()?,
+                self.config.timeout(),
+                STEPS_MAX.iter().sum(),
+                Arc::clone(&self.budget),
+            );
             let (base, secret) = (self.base(), self.config.secret.clone());
-            self.settings.open(Shop {
+            self.config.open_account(Shop {
                 wire: Box::new(wire.map_err(|error| error.to_string())?),
                 title: self.title().to_owned(),
                 news: format!("{base}/news"),
@@ -108,32 +119,67 @@ impl Real {
     }
 
     pub async fn begin(&self, terms: Terms, until_s: u64) -> Result<Begun, Failure> {
-        self.step(move |account| account.begin(&terms, until_s))
-            .await
+        self.begin_for(terms, until_s, Purchase::default()).await
+    }
+
+    /// Like [`Real::begin`], and tells the provider what is bought.
+    pub async fn begin_for(
+        &self,
+        terms: Terms,
+        until_s: u64,
+        purchase: Purchase,
+    ) -> Result<Begun, Failure> {
+        self.step(Priority::Buyer, move |account| {
+            account.begin_for(&terms, until_s, &purchase)
+        })
+        .await
+    }
+
+    /// Checks the credentials, whatever the breaker says.
+    pub async fn test(&self) -> Result<(), Failure> {
+        self.urgently(|account| account.test()).await
     }
 
     pub async fn ask(&self, terms: Terms) -> Result<Standing, Failure> {
-        self.step(move |account| account.ask(&terms)).await
+        self.step(Priority::Poll, move |account| account.ask(&terms))
+            .await
     }
 
     /// Asks whatever the breaker says: the buyer has just been at the provider, and asking may capture the money.
     pub async fn ask_after_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
-        let ask = move |account: &dyn Account| account.ask(&terms);
-        self.run(&self.steps, ask).await
+        self.urgently(move |account| account.ask(&terms)).await
+    }
+
+    /// Returns the page at which the provider wants the buyer again. It makes no request.
+    pub fn page_to_revisit(&self, payment: payments::PaymentId) -> Option<String> {
+        self.account().ok()?.page_to_revisit(payment)
+    }
+
+    /// Returns whether the provider's page opens only from the merchant's registered domain.
+    pub fn checks_referrer(&self) -> bool {
+        self.settings.kind() == "wechatpay"
+    }
+
+    /// Closes a payment while its buyer waits.
+    pub async fn close_for_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
+        self.urgently(move |account| account.close(&terms)).await
     }
 
     pub async fn close(&self, terms: Terms) -> Result<Standing, Failure> {
-        self.step(move |account| account.close(&terms)).await
+        self.step(Priority::Bulk, move |account| account.close(&terms))
+            .await
     }
 
     pub async fn refund(&self, refund: Refunding) -> Result<Standing, Failure> {
-        self.step(move |account| account.refund(&refund)).await
+        self.step(Priority::Bulk, move |account| account.refund(&refund))
+            .await
     }
 
     /// Returns what a callback means, and the answer that its sender wants once that is in the log.
     pub async fn hear(&self, news: Message) -> Result<(Heard, (u16, &'static str)), Failure> {
         let hear = move |account: &dyn Account| Ok((account.hear(&news)?, account.receipt()));
-        self.run(&self.callbacks, hear).await
+        self.run(Priority::Buyer, &self.callbacks, &Breaker::default(), hear)
+            .await
     }
 
     /// Fetches a day's statement. It blocks, and may take minutes.
@@ -143,36 +189,66 @@ impl Real {
 
     async fn step<T: Send + 'static>(
         &self,
+        priority: Priority,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let permit = self.breaker.admit();
-        let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
-        // A step that gets no turn, or makes no request, says nothing of the provider.
-        let judged = move |account: &dyn Account| {
-            let (done, was_up) = watched(|| step(account));
-            if let Some(was_up) = was_up {
-                permit.settle(was_up);
-            }
-            done
-        };
-        self.run(&self.steps, judged).await
+        self.run(
+            priority,
+            &self.steps[priority as usize],
+            &self.breaker,
+            step,
+        )
+        .await
+    }
+
+    async fn urgently<T: Send + 'static>(
+        &self,
+        step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T, Failure> {
+        let turns = &self.steps[Priority::Buyer as usize];
+        self.run(Priority::Buyer, turns, &Breaker::default(), step)
+            .await
     }
 
     async fn run<T: Send + 'static>(
         &self,
+        priority: Priority,
         turns: &Arc<Semaphore>,
+        breaker: &Breaker,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let account = self.account().map_err(Failure::Refused)?;
-        let whole = async {
-            let turn = Arc::clone(turns).acquire_owned().await.ok()?;
+        let account = self.account().map_err(Failure::Blocked)?;
+        let mut deadline = Instant::now() + PATIENCE;
+        let turn = timeout_at(deadline, Arc::clone(turns).acquire_owned()).await;
+        let turn = turn.map_err(|_| exhausted())?;
+        if priority != Priority::Buyer {
+            // Nobody waits for this step, and giving up halfway would waste its requests.
+            deadline = Instant::now() + PATIENCE;
+        }
+        let permit = breaker.admit();
+        let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
+        let budget = Arc::clone(&self.budget);
+        let work = tokio::task::spawn_blocking(move || {
             // The thread keeps the turn, for it goes on when nobody waits for it any more.
-            let work = move || (step(&*account), turn).0;
-            tokio::task::spawn_blocking(work).await.ok()
-        };
-        let limit: Duration = self.config.timeout() * REQUESTS_A_STEP;
-        let done = timeout(limit, whole).await.ok().flatten();
-        done.unwrap_or_else(|| Err(Failure::Unknown("the operation timed out".into())))
+            let _turn = turn;
+            let (done, last) = watched(priority, deadline, || step(&*account));
+            // A step that makes no request says nothing of the provider.
+            if let Some(last) = last {
+                permit.settle(last.status.is_some_and(is_up));
+                // Some providers report their rate limit in the body.
+                if let Err(why @ Failure::Limited(_)) = &done
+                    && last.status != Some(429)
+                    && *why != exhausted()
+                {
+                    budget.observe(&last.endpoint, priority, 429, "", Instant::now());
+                }
+            }
+            done
+        });
+        match timeout(PATIENCE + self.config.timeout() * REQUESTS_A_STEP, work).await {
+            Ok(Ok(done)) => done,
+            _ => Err(Failure::Unknown("the operation timed out".into())),
+        }
     }
 }
 

@@ -1,44 +1,74 @@
 //! The connections to a real provider: HTTPS by the authorities of this machine, with a deadline and a limit on each answer.
+//! Every request waits for its turn in the account's budget, and is repeated after a 429.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
+use std::thread::sleep;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use onsale_auth::trust::Trust;
 use payments::account::Failure;
 use payments::account::wire::{Answer, Message, Request, Wire};
+use tokio::time::Instant;
 use ureq::Agent;
+
+use super::budget::{self, Budget, Priority};
 
 /// A statement may take this long.
 const FILE_LIMIT: Duration = Duration::from_secs(300);
-/// `Retry-After` is obeyed up to this.
-const PAUSE_MAX_S: u64 = 60;
+/// The time that one step may spend waiting for the budget.
+pub const PATIENCE: Duration = Duration::from_secs(15);
+/// The pauses before a request is repeated after a 429.
+const RETRY_AFTER_MS: [u64; 5] = [200, 400, 800, 1_600, 3_200];
 
+// Adapters know nothing of budgets and breakers, so a step's thread carries these past them.
 thread_local! {
-    /// Whether the provider was up for this thread's last request.
-    static WAS_UP: Cell<Option<bool>> = const { Cell::new(None) };
+    /// The priority of the running step, and the end of its patience.
+    static STEP: Cell<Option<(Priority, Instant)>> = const { Cell::new(None) };
+    static LAST: Cell<Option<Exchange>> = const { Cell::new(None) };
+}
+
+/// A request that was sent.
+pub struct Exchange {
+    pub endpoint: String,
+    /// `None` without a response.
+    pub status: Option<u16>,
 }
 
 /// Returns whether an HTTP status says that the provider is up. A 500 may be the fault of one payment.
 pub fn is_up(status: u16) -> bool {
-    !matches!(status, 429 | 502..=504)
+    !matches!(status, 502..=504)
 }
 
-/// Does blocking work, and returns whether the provider was up for its last request; `None`: it made none.
-pub fn watched<T>(work: impl FnOnce() -> T) -> (T, Option<bool>) {
-    WAS_UP.set(None);
-    (work(), WAS_UP.take())
+/// Does blocking work at a priority, and returns its last request too.
+pub(super) fn watched<T>(
+    priority: Priority,
+    deadline: Instant,
+    work: impl FnOnce() -> T,
+) -> (T, Option<Exchange>) {
+    STEP.set(Some((priority, deadline)));
+    LAST.set(None);
+    let done = work();
+    STEP.set(None);
+    (done, LAST.take())
+}
+
+pub fn exhausted() -> Failure {
+    Failure::Limited("the account's request budget is used up".into())
 }
 
 pub struct Https {
     agent: Agent,
-    /// The parts of the API that have asked to be left alone, and until when.
-    pauses: Mutex<BTreeMap<String, Instant>>,
+    budget: Arc<Budget>,
 }
 
 impl Https {
-    pub fn new(limit: Duration, connections: usize) -> anyhow::Result<Https> {
+    pub(super) fn new(
+        destination: outbound::Destination,
+        limit: Duration,
+        connections: usize,
+        budget: Arc<Budget>,
+    ) -> anyhow::Result<Https> {
         let options = outbound::Options {
             tls: Some(Trust::default().config()?),
             timeout: Some(limit),
@@ -46,8 +76,8 @@ impl Https {
             ..Default::default()
         };
         Ok(Https {
-            agent: outbound::agent(outbound::Destination::PaymentProvider, options),
-            pauses: Mutex::default(),
+            agent: outbound::agent(destination, options),
+            budget,
         })
     }
 
@@ -92,34 +122,39 @@ impl Https {
 
 impl Wire for Https {
     fn send(&self, request: &Request) -> Result<Answer, Failure> {
-        let pauses = || self.pauses.lock().unwrap_or_else(PoisonError::into_inner);
-        // The host and two segments: callbacks that anybody can send must not pause the checkout.
-        let path = request.url.split('?').next().unwrap_or_default();
-        let part: String = path.split('/').take(5).collect();
-        if pauses()
-            .get(&part)
-            .is_some_and(|until| *until > Instant::now())
-        {
-            return Err(Failure::Unknown(
-                "the provider has asked to retry later".into(),
-            ));
+        let (priority, deadline) = STEP
+            .get()
+            .unwrap_or((Priority::Bulk, Instant::now() + FILE_LIMIT));
+        let endpoint = budget::endpoint(request.method, &request.url);
+        let mut pauses = RETRY_AFTER_MS.map(Duration::from_millis).into_iter();
+        loop {
+            let turn = self
+                .budget
+                .reserve(&endpoint, priority, Instant::now(), deadline);
+            sleep(turn.map_err(|_| exhausted())? - Instant::now());
+            if !self.budget.spend(&endpoint, priority, Instant::now()) {
+                continue;
+            }
+            let answer = self.exchange(request);
+            LAST.set(Some(Exchange {
+                endpoint: endpoint.clone(),
+                status: answer.as_ref().ok().map(|it| it.status),
+            }));
+            let answer = answer.map_err(|error| {
+                Failure::Unknown(match error {
+                    // It would quote the address, which may carry a signature.
+                    ureq::Error::BadUri(_) => "the URL is not valid".into(),
+                    error => error.to_string(),
+                })
+            })?;
+            let (retry_after, now) = (answer.message.header("retry-after"), Instant::now());
+            self.budget
+                .observe(&endpoint, priority, answer.status, retry_after, now);
+            match pauses.next() {
+                Some(pause) if answer.status == 429 && now + pause < deadline => sleep(pause),
+                _ => return Ok(answer),
+            }
         }
-        let answer = self.exchange(request);
-        WAS_UP.set(Some(answer.as_ref().is_ok_and(|it| is_up(it.status))));
-        let answer = answer.map_err(|error| {
-            Failure::Unknown(match error {
-                // It would quote the address, which may carry a signature.
-                ureq::Error::BadUri(_) => "the URL is not valid".into(),
-                error => error.to_string(),
-            })
-        })?;
-        let pause_s = answer.message.header("retry-after").parse::<u64>();
-        if let (429 | 503, Ok(pause_s)) = (answer.status, pause_s) {
-            let (now, mut pauses) = (Instant::now(), pauses());
-            pauses.retain(|_, until| *until > now);
-            pauses.insert(part, now + Duration::from_secs(pause_s.min(PAUSE_MAX_S)));
-        }
-        Ok(answer)
     }
 
     fn now_s(&self) -> u64 {

@@ -1,0 +1,69 @@
+//! The ceiling that payment providers put on a waiting room.
+
+use std::time::Duration;
+
+use domain::Sale;
+use domain::price::Word;
+use tokio::time::Instant;
+
+use crate::payment_worker::Known;
+use crate::sale::{RoomView, SaleHandle};
+
+const UPDATE_EVERY: Duration = Duration::from_secs(1);
+/// The number of recent payments that show which providers buyers choose.
+const SAMPLE: usize = 64;
+/// If visitors get this many tickets without any provider, the event is free or its partners take the money.
+const SOLD_WITHOUT_PROVIDER: u64 = 100;
+
+pub(super) struct PaymentCeiling {
+    providers: Known,
+    per_minute: Option<u32>,
+    updated: Option<Instant>,
+    /// The tickets sold before this leader saw a visitor admitted.
+    sold_before: Option<u64>,
+}
+
+impl PaymentCeiling {
+    pub fn new(providers: Known) -> PaymentCeiling {
+        PaymentCeiling {
+            providers,
+            per_minute: None,
+            updated: None,
+            sold_before: None,
+        }
+    }
+
+    /// Returns the visitors a minute whose payments the providers can take; `None`: there is no limit.
+    pub async fn per_minute(&mut self, sale: &SaleHandle, room: &RoomView) -> Option<u32> {
+        let providers = self.providers.get().filter(|it| it.has_limits(sale.id()))?;
+        if self.updated.is_some_and(|at| at.elapsed() < UPDATE_EVERY) {
+            return self.per_minute;
+        }
+        self.updated = Some(Instant::now());
+        let Ok(Some(recent)) = sale.read_led(|sale, _| recent_providers(sale)).await else {
+            return self.per_minute;
+        };
+        if room.census.released == 0 {
+            self.sold_before = None;
+        }
+        let sold = u64::from(room.sold);
+        let sold = sold.saturating_sub(*self.sold_before.get_or_insert(sold));
+        let is_admitting =
+            room.census.waiting > 0 && room.free > 0 && room.lets_in() && !room.is_paused;
+        self.per_minute = if recent.is_empty() && sold >= SOLD_WITHOUT_PROVIDER {
+            None
+        } else {
+            providers.payments_per_minute(sale.id(), &recent, is_admitting)
+        };
+        self.per_minute
+    }
+}
+
+fn recent_providers(sale: &Sale) -> Vec<Word> {
+    let places = (0..sale.payment_places()).rev().take(SAMPLE);
+    let payments = places.filter_map(|place| sale.payment_at(place));
+    payments
+        .filter(|it| it.money.amount > 0)
+        .map(|it| it.provider)
+        .collect()
+}

@@ -1,0 +1,153 @@
+//! Chooses the payment worker's next steps, and decides when a step is repeated.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+
+use domain::ids::OrderId;
+use domain::sale::{Due, Step};
+use tokio::time::Instant;
+
+use crate::bugs::{Bug, planted};
+
+/// The time between two attempts that the provider has answered.
+const REST: Duration = Duration::from_secs(30);
+/// Refunds and debits can stay pending for days, so the rest doubles after this many answers, up to 16 minutes.
+const ANSWERS_PER_DOUBLING: u32 = 10;
+const DOUBLINGS_MAX: u32 = 5;
+/// The steps that wait in one lane.
+const QUEUE_MAX: usize = 1_000;
+
+pub(super) type Key = (OrderId, Step);
+/// A provider and a kind of step.
+pub(super) type LaneName = (String, u8);
+
+pub(super) fn key(due: &Due) -> Key {
+    (due.order(), due.step())
+}
+
+#[derive(Default)]
+pub(super) struct Schedule(HashMap<Key, Attempts>);
+
+#[derive(Default)]
+struct Attempts {
+    /// `None` while the step runs.
+    ended: Option<Instant>,
+    answers: u32,
+    /// Consecutive attempts without an answer.
+    failures: u32,
+    is_due: Cell<bool>,
+}
+
+impl Attempts {
+    fn rest(&self) -> Duration {
+        match self.failures {
+            _ if planted(Bug::AskedIsDone) => REST * 1_000,
+            0 => REST * (1 << (self.answers / ANSWERS_PER_DOUBLING).min(DOUBLINGS_MAX)),
+            failures => Duration::from_secs(1 << failures.min(DOUBLINGS_MAX)).min(REST),
+        }
+    }
+}
+
+impl Schedule {
+    /// Notes that a step is still due, and returns whether it may start.
+    pub fn is_free(&self, key: Key, now: Instant) -> bool {
+        self.0.get(&key).is_none_or(|attempts| {
+            attempts.is_due.set(true);
+            attempts.ended.is_some_and(|at| at + attempts.rest() <= now)
+        })
+    }
+
+    /// Sorts the free steps into lanes. The least recently tried come first, so a backlog starves none of them.
+    pub fn queues<'a>(
+        &mut self,
+        free: &'a [Due],
+        now: Instant,
+    ) -> BTreeMap<LaneName, Vec<&'a [Due]>> {
+        self.0
+            .retain(|_, it| it.is_due.take() || it.ended.is_none_or(|at| now < at + REST));
+        let mut lanes: BTreeMap<_, Vec<&[Due]>> = BTreeMap::new();
+        // All refunds of one order are one step.
+        for step in free.chunk_by(|a, b| key(a) == key(b)) {
+            let kind = match step[0].step() {
+                Step::Ask => 0,
+                Step::Close => 1,
+                Step::Refund { .. } => 2,
+            };
+            lanes
+                .entry((step[0].provider().as_str(), kind))
+                .or_default()
+                .push(step);
+        }
+        let sorted = lanes.into_iter().map(|((provider, kind), mut steps)| {
+            steps.sort_by_cached_key(|step| self.0.get(&key(&step[0])).and_then(|it| it.ended));
+            steps.truncate(QUEUE_MAX);
+            ((provider.to_owned(), kind), steps)
+        });
+        sorted.collect()
+    }
+
+    pub fn start(&mut self, key: Key) {
+        self.0.entry(key).or_default().ended = None;
+    }
+
+    pub fn end(&mut self, key: Key, is_answered: bool, now: Instant) {
+        let attempts = self.0.entry(key).or_default();
+        attempts.ended = Some(now);
+        attempts.answers += u32::from(is_answered);
+        attempts.failures = if is_answered {
+            0
+        } else {
+            attempts.failures + 1
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Runs `per_s` of `open` polls each second, and returns how often each ran.
+    fn attempts(open: usize, per_s: usize, seconds: u64, is_answered: bool) -> Vec<u32> {
+        let (mut schedule, start, mut counts) =
+            (Schedule::default(), Instant::now(), vec![0; open]);
+        for second in 0..seconds {
+            let now = start + Duration::from_secs(second);
+            let due = (0..open as u128).map(|order| Due::Ask {
+                order: OrderId(order),
+                provider: Default::default(),
+                is_over: false,
+            });
+            let free: Vec<_> = due.filter(|due| schedule.is_free(key(due), now)).collect();
+            for step in schedule
+                .queues(&free, now)
+                .into_values()
+                .flatten()
+                .take(per_s)
+            {
+                let key = key(&step[0]);
+                schedule.start(key);
+                assert!(!schedule.is_free(key, now + REST * 100));
+                schedule.end(key, is_answered, now);
+                counts[key.0.0 as usize] += 1;
+            }
+        }
+        counts
+    }
+
+    #[test]
+    fn every_payment_of_a_backlog_gets_its_turn() {
+        assert_eq!(attempts(1_500, 15, 200, true), [2; 1_500]);
+    }
+
+    #[test]
+    fn an_unanswered_step_is_repeated_sooner() {
+        assert_eq!(attempts(1, 1, 29, true), [1]);
+        assert_eq!(attempts(1, 1, 29, false), [4]);
+    }
+
+    #[test]
+    fn a_step_that_stays_pending_for_a_day_is_repeated_less_often() {
+        assert!((100..150).contains(&attempts(1, 1, 86_400, true)[0]));
+    }
+}

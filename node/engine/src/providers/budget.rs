@@ -1,0 +1,341 @@
+//! The request budget of one account at a payment provider.
+//!
+//! Each priority may use what the more urgent ones leave of a limit, counted over the whole cluster. Buyers are paced
+//! only after a 429, because an account may have higher limits than the default. The budget only computes waiting
+//! times; its callers sleep.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use proto::cluster::v1::Usage;
+use tokio::time::Instant;
+
+/// The names of the limit on all endpoints together, and of the waiting rooms' share.
+const TOTAL: &str = "total";
+const ROOMS: &str = "rooms";
+/// Anybody's webhook can make a node fetch a PayPal certificate of any name, so these requests must affect no others.
+const CERTIFICATES: &str = "certificates";
+/// Endpoints beyond this number share one limit.
+const ENDPOINTS_MAX: usize = 64;
+
+/// The part of a limit up to which each priority fills it.
+const FILL: [f64; 3] = [1.0, 0.95, 0.6];
+/// The part of a limit that a priority keeps under any load.
+const FLOOR: f64 = 0.04;
+/// The part of an endpoint's limit that waiting rooms admit. The rest is for reloads and for buyers of other events.
+const ADMITTED: f64 = 0.8;
+/// A node that uses this much of its allowance claims an equal share.
+const SATURATED: f64 = 0.7;
+/// Unused allowance is kept for this long.
+const BURST: Duration = Duration::from_millis(200);
+
+/// A 429 multiplies the rate by this, at most once a second. The rate then regains `RECOVERY` of the limit a second.
+const SLOWDOWN: f64 = 0.8;
+const RECOVERY: f64 = 0.02;
+/// Buyers are paced for this long after a 429.
+const CAUTION: Duration = Duration::from_secs(10);
+/// `Retry-After` is obeyed up to this.
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// A waiting room that has not asked for this long gives up its share.
+const ROOM_IDLE: Duration = Duration::from_secs(3);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Priority {
+    /// A buyer's page or return, or a webhook.
+    Buyer,
+    /// Refunds, closing payments, and statements.
+    Bulk,
+    Poll,
+}
+
+impl Priority {
+    pub const NAMES: [&'static str; 3] = ["buyer", "bulk", "poll"];
+}
+
+/// The request cannot be sent before its deadline.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Exhausted;
+
+#[derive(Default)]
+pub(super) struct Counts {
+    pub sent: [u64; 3],
+    pub rate_limited: u64,
+}
+
+pub(super) struct Budget {
+    /// Requests a second. Infinity means no limit.
+    per_endpoint: f64,
+    total: f64,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    limits: BTreeMap<String, Limit>,
+    peers: Vec<Usage>,
+    /// The events whose waiting rooms admit on this node, and when each last asked.
+    rooms: BTreeMap<u64, Instant>,
+    /// The slowdown from the 429s that buyers met.
+    admission: Slowdown,
+    counts: Counts,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Limit {
+    rates: [Rate; 3],
+    /// The first unreserved moment of each priority.
+    next: [Option<Instant>; 3],
+    slowdown: Slowdown,
+    paused_until: Option<Instant>,
+}
+
+/// Requests a second, as a moving average with a time constant of one second.
+#[derive(Clone, Copy, Default)]
+struct Rate(Option<(Instant, f64)>);
+
+impl Rate {
+    fn at(self, now: Instant) -> f64 {
+        self.0
+            .map_or(0.0, |(at, rate)| rate / (now - at).as_secs_f64().exp())
+    }
+}
+
+/// The time of the last slowdown, and the factor that it left.
+#[derive(Clone, Copy, Default)]
+struct Slowdown(Option<(Instant, f64)>);
+
+impl Slowdown {
+    fn factor(self, now: Instant) -> f64 {
+        self.0.map_or(1.0, |(at, left)| {
+            (left + RECOVERY * (now - at).as_secs_f64()).min(1.0)
+        })
+    }
+
+    fn is_within(self, time: Duration, now: Instant) -> bool {
+        self.0.is_some_and(|(at, _)| now - at < time)
+    }
+
+    fn deepen(&mut self, now: Instant) {
+        if !self.is_within(Duration::from_secs(1), now) {
+            self.0 = Some((now, self.factor(now) * SLOWDOWN));
+        }
+    }
+}
+
+impl State {
+    fn limit(&mut self, name: &str) -> &mut Limit {
+        let fits = self.limits.len() < ENDPOINTS_MAX || self.limits.contains_key(name);
+        self.limits
+            .entry(if fits { name } else { "" }.to_owned())
+            .or_default()
+    }
+}
+
+impl Budget {
+    /// `kind` is `None` for a sandbox. A configured limit of 0 means none.
+    pub fn new(kind: Option<&str>, requests_per_s: Option<u32>) -> Budget {
+        // Stripe documents 25 for an endpoint and 100 in all. The others' 50 is an assumption, which a 429 corrects.
+        let (default, endpoints) = match kind {
+            Some("stripe") => (25, 4.0),
+            Some(_) => (50, f64::INFINITY),
+            None => (0, f64::INFINITY),
+        };
+        let per_endpoint = match requests_per_s.unwrap_or(default) {
+            0 => f64::INFINITY,
+            rate => rate.into(),
+        };
+        Budget {
+            per_endpoint,
+            total: per_endpoint * endpoints,
+            state: Mutex::default(),
+        }
+    }
+
+    pub fn is_limited(&self) -> bool {
+        self.per_endpoint.is_finite()
+    }
+
+    /// Reserves one request, and returns when it may be sent.
+    pub fn reserve(
+        &self,
+        endpoint: &str,
+        priority: Priority,
+        now: Instant,
+        deadline: Instant,
+    ) -> Result<Instant, Exhausted> {
+        let (mut state, rank) = (self.lock(), priority as usize);
+        let earliest = now.checked_sub(BURST).unwrap_or(now);
+        let (mut turn, mut reserved) = (now, Vec::new());
+        for name in [TOTAL, endpoint] {
+            let limit = *state.limit(name);
+            let mut slot = limit
+                .paused_until
+                .map_or(earliest, |until| until.max(earliest));
+            if priority != Priority::Buyer || limit.slowdown.is_within(CAUTION, now) {
+                slot = limit.next[rank].map_or(slot, |next| next.max(slot));
+                let allowance = self.allowance(name, &limit, rank, &state.peers, now);
+                reserved.push((name, slot + Duration::from_secs_f64(allowance.recip())));
+            }
+            turn = turn.max(slot);
+        }
+        if turn > deadline.max(now) {
+            return Err(Exhausted);
+        }
+        for (name, next) in reserved {
+            state.limit(name).next[rank] = Some(next);
+        }
+        Ok(turn)
+    }
+
+    /// Counts a request whose turn has come. Returns false if a pause has begun since it was reserved.
+    pub fn spend(&self, endpoint: &str, priority: Priority, now: Instant) -> bool {
+        let mut state = self.lock();
+        if state.limit(endpoint).paused_until > Some(now) {
+            return false;
+        }
+        state.counts.sent[priority as usize] += 1;
+        for name in [TOTAL, endpoint] {
+            let rate = &mut state.limit(name).rates[priority as usize];
+            *rate = Rate(Some((now, rate.at(now) + 1.0)));
+        }
+        true
+    }
+
+    /// Learns from a response's status and its `Retry-After` header.
+    pub fn observe(
+        &self,
+        endpoint: &str,
+        priority: Priority,
+        status: u16,
+        retry_after: &str,
+        now: Instant,
+    ) {
+        let mut state = self.lock();
+        // Only this endpoint pauses: a webhook, which anybody can send, must not stop the checkout.
+        if let (429 | 503, Ok(pause_s)) = (status, retry_after.parse()) {
+            state.limit(endpoint).paused_until =
+                Some(now + Duration::from_secs(pause_s).min(PAUSE_MAX));
+        }
+        if status == 429 {
+            state.counts.rate_limited += 1;
+            state.limit(endpoint).slowdown.deepen(now);
+            // The response need not say which limit was reached.
+            state.limit(TOTAL).slowdown.deepen(now);
+            if priority == Priority::Buyer && endpoint != CERTIFICATES {
+                state.admission.deepen(now);
+            }
+        }
+    }
+
+    /// Returns the payments a second that one event's waiting room may cause. Admitting rooms get equal shares.
+    pub fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
+        let mut state = self.lock();
+        state
+            .rooms
+            .retain(|other, at| *other != event && now - *at < ROOM_IDLE);
+        let elsewhere = state.peers.iter().filter(|it| it.limit == ROOMS);
+        let others =
+            state.rooms.len() as f64 + elsewhere.map(|it| f64::from(it.claims)).sum::<f64>();
+        if is_admitting {
+            state.rooms.insert(event, now);
+        }
+        self.per_endpoint * ADMITTED * state.admission.factor(now) / (others + 1.0)
+    }
+
+    /// Returns what the other nodes need to know. An idle account has nothing to report.
+    pub fn usage(&self, account: &str, now: Instant) -> Vec<Usage> {
+        if !self.is_limited() {
+            return Vec::new();
+        }
+        let state = self.lock();
+        let row = |limit: &str, rank: usize, rate: f64, claims: usize| Usage {
+            account: account.to_owned(),
+            limit: limit.to_owned(),
+            priority: rank as u32,
+            requests_per_1000_s: (rate * 1_000.0) as u32,
+            claims: claims as u32,
+        };
+        let rooms = state.rooms.values().filter(|at| now - **at < ROOM_IDLE);
+        let mut rows = vec![row(ROOMS, 0, 0.0, rooms.count())];
+        for (name, limit) in &state.limits {
+            for (rank, rate) in limit.rates.iter().map(|rate| rate.at(now)).enumerate() {
+                let allowance = self.allowance(name, limit, rank, &state.peers, now);
+                let is_saturated =
+                    rate >= SATURATED * allowance || limit.next[rank] > Some(now + BURST);
+                rows.push(row(name, rank, rate, is_saturated.into()));
+            }
+        }
+        rows.retain(|row| row.requests_per_1000_s > 0 || row.claims > 0);
+        rows
+    }
+
+    pub fn set_peers(&self, usage: Vec<Usage>) {
+        self.lock().peers = usage;
+    }
+
+    /// Returns the counts since the last call.
+    pub fn take_counts(&self) -> Counts {
+        std::mem::take(&mut self.lock().counts)
+    }
+
+    /// Returns the requests a second that this node may send at one priority.
+    fn allowance(
+        &self,
+        name: &str,
+        limit: &Limit,
+        rank: usize,
+        peers: &[Usage],
+        now: Instant,
+    ) -> f64 {
+        let whole = if name == TOTAL {
+            self.total
+        } else {
+            self.per_endpoint
+        };
+        let mut left = whole * FILL[rank];
+        if rank != Priority::Buyer as usize {
+            left *= limit.slowdown.factor(now);
+        }
+        left -= limit.rates[..rank]
+            .iter()
+            .map(|rate| rate.at(now))
+            .sum::<f64>();
+        let mut shares = 1.0;
+        for peer in peers
+            .iter()
+            .filter(|it| it.limit == name && it.priority as usize <= rank)
+        {
+            if peer.priority as usize == rank && peer.claims > 0 {
+                shares += 1.0;
+            } else {
+                left -= f64::from(peer.requests_per_1000_s) / 1_000.0;
+            }
+        }
+        left.max(whole * FLOOR) / shares
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Names the endpoint of a request by its method and its path without IDs. The name has no secret.
+pub(super) fn endpoint(method: &str, url: &str) -> String {
+    let address = url.split('?').next().unwrap_or_default();
+    if address.contains("/notifications/certs/") {
+        return CERTIFICATES.into();
+    }
+    let is_id = |part: &str| {
+        part.len() > 32 || part.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase())
+    };
+    let words = address
+        .split('/')
+        .skip(3)
+        .take(8)
+        .map(|part| if is_id(part) { "*" } else { part });
+    format!("{method} {}", words.collect::<Vec<_>>().join("/"))
+}

@@ -1,0 +1,154 @@
+//! Budgets of several nodes against a provider's token bucket, in simulated time.
+
+use super::Priority::{Bulk, Buyer, Poll};
+use super::*;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn stripe() -> Budget {
+    Budget::new(Some("stripe"), None)
+}
+
+fn gossip(nodes: &[Budget], now: Instant) {
+    let usage: Vec<_> = nodes.iter().map(|node| node.usage("a", now)).collect();
+    for (index, node) in nodes.iter().enumerate() {
+        node.set_peers([usage[..index].concat(), usage[index + 1..].concat()].concat());
+    }
+}
+
+/// Each source is a node, a priority, a number of callers, and the milliseconds between one caller's requests. Returns
+/// each source's successes a second and all 429s, in the minute after a warm-up.
+fn run<const N: usize>(allowed: f64, sources: [(usize, Priority, u32, u64); N]) -> ([f64; N], u32) {
+    let (nodes, start) = ([stripe(), stripe(), stripe()], Instant::now());
+    let callers =
+        (0..N).flat_map(|source| (0..sources[source].2).map(move |_| (source, start, false)));
+    let mut callers: Vec<_> = callers.collect();
+    let (mut tokens, mut rates, mut refused) = (allowed, [0.0; N], 0);
+    for ms in (0..90_000).step_by(5) {
+        let now = start + Duration::from_millis(ms);
+        tokens = (tokens + allowed / 200.0).min(allowed);
+        if ms % 1_000 == 0 {
+            gossip(&nodes, now);
+        }
+        if ms == 30_000 {
+            (rates, refused) = ([0.0; N], 0);
+        }
+        for (source, at, has_turn) in &mut callers {
+            let (node, priority, _, gap_ms) = sources[*source];
+            if *at <= now && !*has_turn {
+                let turn = nodes[node].reserve("e", priority, now, now + SECOND * 20);
+                (*has_turn, *at) = (turn.is_ok(), turn.unwrap_or(now + SECOND));
+            }
+            if *at <= now {
+                assert!(nodes[node].spend("e", priority, now));
+                (*has_turn, *at) = (false, now + Duration::from_millis(gap_ms));
+                if tokens >= 1.0 {
+                    tokens -= 1.0;
+                    rates[*source] += 1.0 / 60.0;
+                } else {
+                    refused += 1;
+                    nodes[node].observe("e", priority, 429, "", now);
+                }
+            }
+        }
+    }
+    (rates, refused)
+}
+
+#[test]
+fn refunds_use_most_of_the_limit_on_one_node_or_three() {
+    let ([alone], refused) = run(25.0, [(0, Bulk, 32, 150)]);
+    assert!(alone > 23.0 && refused == 0, "{alone} {refused}");
+    let (rates, refused) = run(25.0, [0, 1, 2].map(|node| (node, Bulk, 32, 150)));
+    assert!(
+        rates.iter().all(|rate| *rate > 7.0) && refused == 0,
+        "{rates:?} {refused}"
+    );
+}
+
+#[test]
+fn a_node_with_little_to_do_leaves_its_share_to_the_others() {
+    let ([busy, quiet], refused) = run(25.0, [(0, Bulk, 32, 150), (1, Bulk, 1, 1_000)]);
+    assert!(
+        busy > 21.0 && quiet > 0.9 && refused == 0,
+        "{busy} {quiet} {refused}"
+    );
+}
+
+#[test]
+fn buyers_come_before_refunds_and_refunds_before_polls_on_any_node() {
+    for [a, b, c] in [[0, 0, 0], [0, 1, 2]] {
+        let (rates, refused) = run(
+            25.0,
+            [(a, Buyer, 1, 100), (b, Bulk, 32, 150), (c, Poll, 8, 150)],
+        );
+        let [buyers, refunds, polls] = rates;
+        assert!(
+            buyers > 9.7 && refunds > 11.0 && (0.5..2.0).contains(&polls),
+            "{rates:?}"
+        );
+        assert!(refused <= 2, "{refused}");
+    }
+}
+
+#[test]
+fn a_lower_limit_than_expected_is_found_from_429s() {
+    let ([rate], refused) = run(10.0, [(0, Bulk, 32, 150)]);
+    assert!(rate > 8.0 && refused < 60, "{rate} {refused}");
+}
+
+#[test]
+fn buyers_get_a_higher_limit_than_expected() {
+    let ([rate], _) = run(200.0, [(0, Buyer, 10, 100)]);
+    assert!(rate > 99.0, "{rate}");
+}
+
+#[test]
+fn retry_after_pauses_one_endpoint_for_a_minute_at_most() {
+    let (budget, now) = (stripe(), Instant::now());
+    budget.observe("e", Poll, 429, "3600", now);
+    assert!(!budget.spend("e", Poll, now));
+    assert_eq!(
+        budget.reserve("e", Buyer, now, now + SECOND),
+        Err(Exhausted)
+    );
+    assert_eq!(
+        budget.reserve("e", Buyer, now, now + PAUSE_MAX),
+        Ok(now + PAUSE_MAX)
+    );
+    assert_eq!(budget.reserve("other", Buyer, now, now), Ok(now));
+}
+
+#[test]
+fn waiting_rooms_share_an_account_across_nodes() {
+    let (nodes, now) = ([stripe(), stripe()], Instant::now());
+    let rate =
+        |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
+    nodes[0].payments_per_s(9, false, now);
+    assert_eq!(
+        [
+            rate(0, 1, now),
+            rate(0, 2, now),
+            rate(1, 3, now),
+            rate(1, 4, now)
+        ],
+        [20, 10, 20, 10]
+    );
+    gossip(&nodes, now);
+    assert_eq!([rate(0, 1, now), rate(1, 3, now)], [5, 5]);
+
+    let later = now + ROOM_IDLE;
+    gossip(&nodes, later);
+    assert_eq!(rate(0, 1, later), 20);
+    nodes[0].observe("e", Buyer, 429, "", later);
+    assert_eq!(
+        [rate(0, 1, later), rate(0, 1, later + SECOND * 10)],
+        [16, 20]
+    );
+}
+
+#[test]
+fn an_endpoint_has_no_ids_and_no_query() {
+    let url = "http://127.0.0.1:1/v1/checkout/sessions/cs_test_a1B2/expire?sign=secret";
+    assert_eq!(endpoint("POST", url), "POST */checkout/sessions/*/expire");
+}
