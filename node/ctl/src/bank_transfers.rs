@@ -1,0 +1,171 @@
+//! `onsale ctl bank-transfers …`: awaited transfers, and the statements that pay them.
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::PathBuf;
+
+use anyhow::{Context as _, anyhow, bail};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+
+use crate::client::Client;
+use crate::reports::report;
+use crate::{Shown, files, ledger};
+
+const FILE_BYTES_MAX: usize = 64 << 20;
+
+#[derive(Subcommand, Debug)]
+pub enum BankTransfers {
+    /// List awaited transfers by deadline.
+    List {
+        /// Event ID or unique name.
+        event: u64,
+        /// An order ID, or a part of a reference. Finds transfers in every state.
+        #[arg(long)]
+        search: Option<String>,
+    },
+    /// Pay orders from a bank statement. Bookings that were recorded before are skipped.
+    Import(Import),
+    /// Record money that has arrived for one order.
+    Record {
+        /// Event ID or unique name.
+        event: u64,
+        /// The transfer's reference, or the order ID.
+        reference: String,
+        /// A decimal amount, such as 12.50. Defaults to what is still to be paid.
+        #[arg(long)]
+        amount: Option<String>,
+        /// The bank's booking date, such as 2026-09-04.
+        #[arg(long)]
+        booked_on: Option<String>,
+    },
+}
+
+#[derive(Args, Debug)]
+pub struct Import {
+    /// Event IDs or unique names, separated by commas, or `all`.
+    events: String,
+    /// The statement, as camt.053, CSV or XLSX.
+    file: PathBuf,
+    /// Show the matches, but record nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Meaning of dates such as 01/09/2026: day-first or month-first.
+    #[arg(long)]
+    date_order: Option<String>,
+}
+
+pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Result<Shown> {
+    match verb {
+        BankTransfers::List { event, search } => {
+            let columns = "reference order_id hold_id state amount received deadline";
+            Ok(report(
+                list(client, event, search.as_deref())?,
+                "awaited",
+                &[("transfers", columns)],
+            ))
+        }
+        BankTransfers::Import(asked) => import(client, &asked, as_json),
+        BankTransfers::Record {
+            event,
+            reference,
+            amount,
+            booked_on,
+        } => {
+            let found = list(client, event, Some(&reference))?;
+            let transfer = &found["transfers"][0];
+            let text = |field: &str| transfer[field].as_str().unwrap_or_default();
+            let is_named = |field| units::text::fold(text(field)) == units::text::fold(&reference);
+            if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
+                bail!(
+                    "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
+                );
+            }
+            let currency = prices::Currency::of(text("currency"))
+                .context("the order's currency is unknown")?;
+            let amount = amount.map(|amount| prices::amount(&amount, &currency));
+            let amount = amount
+                .transpose()
+                .map_err(|why| anyhow!("--amount: {why}"))?;
+            let path = format!(
+                "/v1/events/{event}/bank-transfers/{}/receipts",
+                text("order_id")
+            );
+            let recorded =
+                client.post(&path, &json!({ "amount": amount, "booked_on": booked_on }))?;
+            Ok(report(
+                recorded,
+                "reference state amount received refund_due",
+                &[],
+            ))
+        }
+    }
+}
+
+fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Value> {
+    let query = serde_urlencoded::to_string([("search", search)])?;
+    client.get(&format!("/v1/events/{event}/bank-transfers?{query}"))
+}
+
+fn import(client: &Client, asked: &Import, as_json: bool) -> anyhow::Result<Shown> {
+    let file = files::bytes(&asked.file, FILE_BYTES_MAX)?;
+    let query = serde_urlencoded::to_string((
+        ("dry_run", asked.dry_run),
+        ("date_order", &asked.date_order),
+    ))?;
+    let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
+    for event in ledger::numbers(client, &asked.events, true)? {
+        let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
+        let mut found: Value = match client.waiting_for_leader().post_text(&path, file.clone()) {
+            Ok(found) => found,
+            Err(why) => {
+                failures.push(format!("event {event}: {why:#}"));
+                continue;
+            }
+        };
+        let found: Vec<Value> = serde_json::from_value(found["lines"].take())?;
+        let (others, own): (Vec<_>, Vec<_>) = found
+            .into_iter()
+            .partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
+        lines.extend(own.into_iter().map(|mut line| {
+            line["event_id"] = event.into();
+            line
+        }));
+        // A line is unmatched only if it is in every event.
+        let name = |line: &Value| format!("{} {}", line["line"], line["text"]);
+        let names: HashSet<_> = others.iter().map(name).collect();
+        unmatched
+            .get_or_insert(others)
+            .retain(|line| names.contains(&name(line)));
+    }
+    lines.extend(unmatched.unwrap_or_default());
+    lines.sort_by_key(|line| line["line"].as_u64());
+    let mut counts = BTreeMap::<_, u32>::new();
+    for outcome in lines.iter().filter_map(|line| line["outcome"].as_str()) {
+        *counts.entry(outcome).or_default() += 1;
+    }
+    let columns = "line booked_on amount outcome event_id reference text detail";
+    let shown = report(
+        json!({ "counts": counts, "lines": lines }),
+        "",
+        &[("lines", columns)],
+    );
+    failures.extend(
+        counts
+            .get("unreadable")
+            .map(|count| format!("lines that could not be used: {count}")),
+    );
+    if failures.is_empty() {
+        return Ok(shown);
+    }
+    if !lines.is_empty() {
+        crate::terminal::print(
+            &if as_json {
+                shown.json.to_string()
+            } else {
+                shown.table
+            },
+            as_json,
+        )?;
+    }
+    bail!("{}", failures.join("\n"))
+}

@@ -1,0 +1,64 @@
+//! Pays bank transfers on a real node, with `onsale ctl bank-transfers`.
+
+use super::*;
+
+#[test]
+fn statement_pays_each_order_once_and_then_reconciles() {
+    let house = House::open();
+    let (stage, event) = (&house.stages["sandbox"], house.event);
+    let policy = "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
+    house.local.api().set_policy(event, policy).unwrap();
+    let payments = [(); 4].map(|()| stage.runtime.block_on(house.start("bank-transfer")));
+    let [exact, halves, excess, by_hand] = payments
+        .each_ref()
+        .map(|it| &it.transfer.as_ref().unwrap().reference);
+    let ctl = |words: &str| -> Value {
+        serde_json::from_str(&house.run(stage, &format!("ctl --json {words}"))).unwrap()
+    };
+    let import = |rows: &str, options: &str| {
+        std::fs::write(
+            stage.folder.path().join("bank.csv"),
+            format!("Date,Amount (CNY),Reference\n{rows}"),
+        )
+        .unwrap();
+        let report = ctl(&format!("bank-transfers import all bank.csv{options}"));
+        let lines = report["lines"].as_array().unwrap().iter();
+        Vec::from_iter(lines.map(|line| line["outcome"].as_str().unwrap())).join(" ")
+    };
+    let awaited = || ctl(&format!("bank-transfers list {event}"))["awaited"].clone();
+
+    let first = format!("2026-09-04,25,{exact}\n2026-09-04,12.5,{halves}\n2026-09-04,9,Rent\n");
+    assert_eq!(import(&first, " --dry-run"), "matched matched no_match");
+    assert_eq!(awaited(), 4);
+    assert_eq!(import(&first, ""), "paid underpaid no_match");
+    for _ in 0..2 {
+        let paid = ctl(&format!(
+            "bank-transfers record {event} {by_hand} --booked-on 2026-09-05"
+        ));
+        assert_eq!(
+            json!([paid["state"], paid["received"], paid["refund_due"]]),
+            json!(["paid", 2500, 0])
+        );
+    }
+    let both = format!(
+        "{first}2026-09-04,12.5,{halves}\n2026-09-05,30,{excess}\n2026-09-05,25,{by_hand}\n2026-09-05,25,{exact}\n"
+    );
+    assert_eq!(
+        import(&both, ""),
+        "already_recorded already_recorded no_match paid overpaid recorded_by_hand refund_due"
+    );
+    assert_eq!(import(&both, "").matches("already_recorded").count(), 5);
+    assert_eq!(awaited(), 0);
+    for payment in &payments {
+        assert_eq!(
+            stage.runtime.block_on(house.stands(payment)).state(),
+            PaymentState::Paid
+        );
+    }
+    assert_eq!(
+        ctl(&format!(
+            "money reconcile {event} bank.csv --provider bank-transfer"
+        ))["matched"],
+        6
+    );
+}
