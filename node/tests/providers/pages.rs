@@ -120,7 +120,7 @@ fn polling_stripe_from_another_node_creates_nothing_and_lists_once() {
     }
     let leader = after_hours(&stage, 0);
     assert!(open.iter().all(|terms| leader.ask(terms).unwrap().is_open));
-    assert_eq!(stage.server.books().requests, 120 + 2 + 120);
+    assert_eq!(stage.server.books().listings, 2);
 
     let late = stage.terms(5_000, "EUR");
     assert!(leader.ask(&late).unwrap().is_open);

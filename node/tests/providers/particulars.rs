@@ -157,7 +157,8 @@ fn paypal_renews_its_token_and_ends_a_payment_that_is_declined() {
     let terms = stage.terms(5_000, "EUR");
     assert!(stage.pay(&stage.begin(&terms).unwrap()));
     stage.server.books().quirk = "declines";
-    assert_eq!(stage.ask(&terms), Some(vec![Told::Closed]));
+    // The first command notes the reason.
+    assert_eq!(stage.ask(&terms), Some(vec![Told::Other, Told::Closed]));
     stage.server.books().quirk = "new token";
     stage.buy(&stage.terms(5_000, "EUR"));
 }

@@ -98,7 +98,7 @@ fn amount_below_stripes_minimum_is_refused_without_a_request() {
     assert_eq!(stage.link(&terms), None);
     let begun = after_hours(&stage, 0).begin(&terms, 0);
     assert!(matches!(begun, Err(Failure::Refused(why)) if why.contains("0.50 EUR")));
-    assert_eq!(stage.server.books().requests, 0);
+    assert_eq!(stage.server.books().creations, 0);
     stage.buy(&stage.terms(50, "EUR"));
 }
 

@@ -120,6 +120,8 @@ pub struct Books {
     pub failed_keys: Vec<String>,
     /// The number of requests to create a Checkout Session, replays included.
     pub creations: usize,
+    /// The number of pages of Checkout Sessions that were read.
+    pub listings: usize,
     /// The status and the code with which captures and refunds are refused.
     pub refusal: Option<(u16, &'static str)>,
     /// The connected account on whose behalf Stripe must be called, or an empty text.
@@ -179,6 +181,7 @@ impl Books {
             quirk: "",
             failed_keys: Vec::new(),
             creations: 0,
+            listings: 0,
             refusal: None,
             connected: "",
             settled: None,

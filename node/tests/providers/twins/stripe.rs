@@ -48,6 +48,7 @@ impl Twin for Stripe {
                 error(403, "account_invalid")
             }
             ["GET", "v1", "checkout", "sessions"] => {
+                books.listings += 1;
                 let end = fields
                     .get("starting_after")
                     .map_or(books.trades.len(), |id| place(id));

@@ -133,7 +133,7 @@ pub fn dispute(found: &Value) -> Result<Dispute, Failure> {
             .filter(|it| it.1 == currency)
             .map(|it| it.0.saturating_abs())
     };
-    // What the seller has paid, if PayPal lists it. PayPal may pay a part of the buyer's refund itself.
+    // What the seller has paid, if PayPal lists it.
     let paid = |is_fee: bool| {
         (items(&found["money_movements"]).iter())
             .filter(|it| it["affected_party"] == "SELLER")
@@ -146,7 +146,7 @@ pub fn dispute(found: &Value) -> Result<Dispute, Failure> {
             })
             .reduce(i64::saturating_add)
     };
-    let moved = paid(false).or(amount_of(&found["dispute_outcome"]["amount_refunded"]));
+    let moved = amount_of(&found["dispute_outcome"]["amount_refunded"]).or(paid(false));
     let (state, amount) = match (dispute_state(found), moved) {
         (DisputeState::Lost, Some(..=0)) => (DisputeState::Won, claimed),
         (DisputeState::Lost, Some(moved)) => (DisputeState::Lost, moved),
