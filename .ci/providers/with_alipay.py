@@ -17,9 +17,10 @@ from transcript import Exchange, Mismatch, require
 sign = cache(sign_with_rsa2)
 
 
-def check_signature(fields: dict[str, str], key: str, name: str) -> None:
+def check_signature(fields: dict[str, str], key: str, name: str, is_valid: bool = True) -> None:
     signature = fields.pop("sign")
-    require(sign(key, get_sign_content(fields), "utf-8") == signature, f"the SDK signs {name} differently")
+    is_equal = sign(key, get_sign_content(fields), "utf-8") == signature
+    require(is_equal == is_valid, f"the SDK signs {name} differently")
 
 
 class Alipay:
@@ -48,7 +49,8 @@ class Alipay:
         model = getattr(import_module(f"alipay.aop.api.domain.{name}"), name)
         kept = model.from_alipay_dict(content).to_alipay_dict()
         require(kept == content, f"{name} drops {[name for name in content if kept.get(name) != content[name]]}")
-        check_signature(fields, self.merchant, method)
+        # Some tests use a wrong key. The mock must refuse exactly what the SDK would not have signed.
+        check_signature(fields, self.merchant, method, "invalid-signature" not in exchange.response.body)
         if exchange.response.body.startswith("{"):
             try:
                 self.verify(exchange.response.body.encode())

@@ -1,6 +1,7 @@
 """Checks requests with the typed parameters of `stripe`, and signs and verifies webhooks with it."""
 
 import re
+import sys
 import types
 from collections.abc import Iterator
 from functools import cache
@@ -44,8 +45,12 @@ def nested(fields: list[tuple[str, str]]) -> dict[str, Any]:
 @cache
 def members(kind: Any) -> dict[str, Any]:
     """Returns the parameters of a class, without the SDK's own options."""
-    hints = get_type_hints(kind, include_extras=True)
-    return {name: hint for name, hint in hints.items() if name not in stripe.RequestOptions.__annotations__}
+    own = {
+        name: hint for name, hint in kind.__annotations__.items() if name not in stripe.RequestOptions.__annotations__
+    }
+    return get_type_hints(
+        types.SimpleNamespace(__annotations__=own), vars(sys.modules[kind.__module__]), include_extras=True
+    )
 
 
 def errors(value: Any, kind: Any, path: str) -> list[str]:

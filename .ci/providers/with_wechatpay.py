@@ -44,7 +44,9 @@ class Wechatpay:
                     exchange.request.body,
                     ours["nonce_str"],
                 )
-            require(ours == parameters(theirs), f"the SDK signs {operation} differently")
+            # Some tests use a wrong key. The mock must refuse exactly what the SDK would not have signed.
+            is_accepted = "SIGN_ERROR" not in exchange.response.body
+            require((ours == parameters(theirs)) == is_accepted, f"the SDK signs {operation} differently")
             # Files are not signed.
             if exchange.status < 300 and "billdownload" not in exchange.path:
                 is_valid = self.core._verify_signature(exchange.response.headers, exchange.response.body)
