@@ -130,14 +130,23 @@ fn import(client: &Client, asked: &Import, as_json: bool) -> anyhow::Result<Show
             line["event_id"] = event.into();
             line
         }));
-        // A line is unmatched only if it is in every event.
-        let name = |line: &Value| format!("{} {}", line["line"], line["text"]);
-        let names: HashSet<_> = others.iter().map(name).collect();
-        unmatched
-            .get_or_insert(others)
-            .retain(|line| names.contains(&name(line)));
+        // An event in another currency may be unable to read the amounts.
+        let unreadable = |lines: &Vec<Value>| {
+            lines
+                .iter()
+                .filter(|it| it["outcome"] == "unreadable")
+                .count()
+        };
+        unmatched = unmatched.into_iter().chain([others]).min_by_key(unreadable);
     }
-    lines.extend(unmatched.unwrap_or_default());
+    let name = |line: &Value| format!("{} {}", line["line"], line["text"]);
+    let matched: HashSet<_> = lines.iter().map(name).collect();
+    lines.extend(
+        unmatched
+            .into_iter()
+            .flatten()
+            .filter(|line| !matched.contains(&name(line))),
+    );
     lines.sort_by_key(|line| line["line"].as_u64());
     let mut counts = BTreeMap::<_, u32>::new();
     for outcome in lines.iter().filter_map(|line| line["outcome"].as_str()) {

@@ -14,6 +14,8 @@ use self::references::{Index, Text};
 use crate::{Item, Options, Row, RowKind, source, time};
 
 const LINES_MAX: usize = 50_000;
+/// Staff may see money before the day on which the bank books it.
+const BOOKING_DELAY: jiff::SignedDuration = jiff::SignedDuration::from_hours(3 * 24);
 const BY_HAND: &str = "manual/";
 
 /// An order whose buyer was asked to transfer money.
@@ -242,9 +244,10 @@ fn find_manual_bookings(findings: &mut [&mut Finding], order: &Expected) {
             .filter(|it| matches!(it.verdict, Verdict::New(_) | Verdict::Similar))
         {
             let row = &finding.row;
+            let earliest = day_of(row).saturating_sub(BOOKING_DELAY);
             let found = manual.iter_mut().find(|(day, _, left)| {
                 if needs_same_amount {
-                    *left == row.amount && (!order.is_awaited || *day >= Some(day_of(row)))
+                    *left == row.amount && (!order.is_awaited || *day >= Some(earliest))
                 } else {
                     *left > 0 && !order.is_awaited
                 }

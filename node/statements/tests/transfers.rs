@@ -82,11 +82,11 @@ fn money_recorded_by_hand_does_not_count_again() {
     }
     let half = csv("25", A);
     assert_eq!(
-        judge(&half, &[("manual/2026-09-05/1", 2500)]),
+        judge(&half, &[("manual/2026-09-01/1", 2500)]),
         [(Some(0), RecordedByHand(2500))]
     );
     assert_eq!(
-        judge(&half, &[("manual/2026-09-01/1", 2500)]),
+        judge(&half, &[("manual/2026-08-31/1", 2500)]),
         [new(0, "2026-09-04/2500EUR/1")]
     );
 }
