@@ -163,7 +163,10 @@ impl Payment {
     }
 
     pub(crate) fn is_unmatched(&self) -> bool {
+        // Instalments need no review: they either reach the price or are owed back.
+        let instalments = self.instalments().map(|(name, _)| name.reference);
         (self.charges.iter())
+            .filter(|charge| instalments.as_ref() != Some(&charge.reference))
             .any(|charge| charge.lot == ChargeDisposition::Unmatched && !charge.is_lost())
     }
 

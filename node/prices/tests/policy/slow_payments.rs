@@ -221,6 +221,7 @@ fn unpaid_transfer_is_reminded_once_and_lapses_after_the_grace() {
     pass(&mut shop, 4);
     book(&mut shop, order, "part", euros(1_000));
     assert_eq!(messages(&shop), [Started, Underpaid]);
+    assert_eq!(shop.sale.payment_counts().unmatched, 0);
     for _ in 5..=7 {
         pass(&mut shop, 1);
         assert_eq!(messages(&shop), [Started, Underpaid, Reminder]);
