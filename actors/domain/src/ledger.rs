@@ -261,7 +261,12 @@ impl Ledger {
                 leg(Account::Bank, 0, manual);
             }
             if let Some(dispute) = charge.dispute() {
-                leg(Account::Provider { provider }, 0, dispute.fee);
+                leg(
+                    Account::Provider { provider },
+                    charge.outside().reinstated,
+                    dispute.fee,
+                );
+                leg(Account::Organiser, 0, charge.outside().reinstated);
                 leg(Account::ProviderCost, dispute.fee, 0);
                 if dispute.stage != DisputeStage::Won {
                     leg(Account::Provider { provider }, 0, charge.disputed());

@@ -283,7 +283,10 @@ pub enum Payments {
         /// Order ID, from `payments list`.
         order: String,
         /// How the buyer was paid: from your own funds, or in the provider's dashboard.
-        #[arg(long, value_parser = ["bank", "provider"], ignore_case = true)]
+        #[arg(long, value_parser = [
+            clap::builder::PossibleValue::new("bank").help("You paid from your own funds"),
+            clap::builder::PossibleValue::new("provider").help("You refunded in the provider's dashboard"),
+        ], ignore_case = true)]
         method: String,
         /// The amount, such as 12.50. The default is all that is due.
         #[arg(long)]

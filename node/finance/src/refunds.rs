@@ -7,7 +7,7 @@ use domain::{Charge, ChargeName, Payment};
 use onsale_admin::Admin;
 use onsale_api::ledger::shown;
 use onsale_api::operation::{Answer, Refusal};
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, responses};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -109,6 +109,12 @@ pub async fn record(
             .chain(&charge.outside().refunds);
         if !reference.is_empty() && known.any(|(_, it)| it.reference == reference) {
             "reference: a different refund is recorded under it. Enter another reference".into()
+        } else if at_provider && !ask.force && charge.outside().reported() > 0 {
+            format!(
+                "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
+                 further one, repeat with force",
+                shown(charge.outside().reported(), charge.money.currency())
+            )
         } else if !at_provider && most < charge.owed() {
             "the provider is still asked for this refund, so the buyer could be paid twice. Check in its dashboard \
              that the refund is not pending, then repeat with force".into()
@@ -159,6 +165,9 @@ fn explain<T>(mut answer: Answer<T>, why: impl FnOnce(i64) -> String) -> Answer<
             .remove("most")
             .and_then(|most| most.parse().ok());
         problem.detail = why(most.unwrap_or(0));
+        if most.unwrap_or(0) == 0 {
+            return Err(Problem::new(Reason::Conflict, problem.detail.clone()).into());
+        }
     }
     answer
 }

@@ -414,6 +414,6 @@ fn try_provider_names_the_step_that_fails() {
     assert!(!output.status.success());
     assert_eq!(
         String::from_utf8_lossy(&output.stderr).trim(),
-        "onsale: cannot start a payment: refused: HTTP 401"
+        "onsale: cannot start a payment: refused for now: HTTP 401"
     );
 }

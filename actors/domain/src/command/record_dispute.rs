@@ -5,7 +5,7 @@
 //! A dispute only moves forward, so news may come twice and in any sequence.
 
 use super::service::{Served, served};
-use crate::after_sale::{OutboxTopic, ReversalReason, Source};
+use crate::after_sale::{Fund, OutboxTopic, ReversalReason, Source};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -24,6 +24,17 @@ impl Sale {
         let (place, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let is_decided = charge.is_disputed() && dispute.stage != DisputeStage::Open;
         if charge.dispute().is_some() && !is_decided {
+            let is_late_win = dispute.stage == DisputeStage::Won
+                && charge.is_lost()
+                && charge
+                    .dispute()
+                    .is_some_and(|lost| lost.amount == dispute.amount);
+            if is_late_win && self.level >= 3 {
+                // The seats may have been sold again, so only the money comes back.
+                self.change_charge(order, place, |charge| {
+                    charge.outside_mut().reinstated = dispute.amount
+                });
+            }
             return served();
         }
         let pays = charge.lot == ChargeDisposition::Pays;
@@ -38,6 +49,10 @@ impl Sale {
             let fund = self
                 .funds(*paid)
                 .into_iter()
+                .chain(
+                    self.premium_source(*paid)
+                        .map(|source| Fund { source, amount: 0 }),
+                )
                 .find(|fund| pays && fund.source == Source::Payment { order })?;
             Some((*paid, fund.amount))
         });

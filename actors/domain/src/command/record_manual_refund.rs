@@ -44,6 +44,10 @@ impl Sale {
         if charge.is_disputed() && !force {
             return Err(Rejection::OrderDisputed);
         }
+        // Staff most likely mean a refund that is counted already.
+        if at_provider && !force && outside.reported() > 0 {
+            return Err(Rejection::AmountNotAllowed { most: 0 });
+        }
         let stopped = sum(charge.stopped().map(|(refund, _)| refund.amount));
         let due = charge.unmatched().saturating_add(if force || at_provider {
             charge.owed()

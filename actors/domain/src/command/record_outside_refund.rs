@@ -118,7 +118,25 @@ impl Sale {
             }
         }
         self.change_charge(order, place, |charge| charge.offset_owed(true, now_ms));
+        if pays {
+            self.refund_unrecorded(order, advance(self));
+        }
         Ok(seats)
+    }
+
+    /// Charges the organiser with a refund of money that was kept at log level 2, and that no order has a record of.
+    fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
+        let payment = self.payment(order).filter(|it| !it.is_for_season());
+        let (amount, now_ms) = (advance.min(payment.map_or(0, Payment::left)), self.now_ms);
+        if amount > 0 {
+            self.with_cash(order, |orders| {
+                if let Ok(payments) = orders.payments_mut() {
+                    payments.owe(order, amount, false, now_ms);
+                }
+            });
+            self.after_sale.ledger.draft_loss();
+            self.post(Cause::Refund, order);
+        }
     }
 
     /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.

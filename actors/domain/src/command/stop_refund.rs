@@ -24,6 +24,7 @@ impl Sale {
             request_id: request_id.clone(),
             at_ms: self.now_ms,
             is_temporary,
+            has_timed_out: false,
         };
         self.change_charge(order, place, |charge| charge.stop(stop));
         served()

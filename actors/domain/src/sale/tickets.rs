@@ -144,6 +144,10 @@ impl Sale {
 
     /// Returns whether some of the money that pays for an order is disputed.
     pub fn is_disputed(&self, order: OrderId) -> bool {
+        let premium = self.premium_source(order);
+        if premium.is_some_and(|source| self.has_open_dispute(source)) {
+            return true;
+        }
         self.funds(order).iter().any(|fund| {
             // A lost dispute cancels a season ticket only when the round under way has ended.
             let is_season = matches!(fund.source, Source::Season { .. });

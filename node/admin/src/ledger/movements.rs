@@ -205,6 +205,15 @@ fn at_provider(
             );
         }
         let outside = charge.outside();
+        if outside.reinstated > 0 {
+            add(
+                Kind::DisputeWon,
+                id.to_string(),
+                outside.reinstated,
+                None,
+                true,
+            );
+        }
         for refund in outside.withdrawn.iter().filter(|it| it.is_done) {
             add(
                 Kind::Refund,

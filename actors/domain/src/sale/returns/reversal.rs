@@ -130,6 +130,12 @@ impl Sale {
         premium.map_or(0, |premium| premium.fund.amount)
     }
 
+    /// Returns where the premium for an order's valid tickets came from. After goodwill, it may be all that pays for them.
+    pub(crate) fn premium_source(&self, order: OrderId) -> Option<Source> {
+        let Fund { source, amount } = self.recorded_money(order)?.premium?.fund;
+        (amount > 0 && self.is_paid(order)).then_some(source)
+    }
+
     pub(crate) fn recorded_money(&self, order: OrderId) -> Option<&OrderMoney> {
         self.case(order)?.money.as_deref()
     }

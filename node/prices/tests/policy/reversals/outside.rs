@@ -268,8 +268,19 @@ fn refund_paid_by_bank_is_never_asked_for_again() {
 fn recorded_refund_is_not_counted_again_when_the_provider_reports_it() {
     let (mut shop, order) = paid();
     record(&mut shop, order, TICKET, true).unwrap();
-    outside(&mut shop, order, TICKET);
+    outside(&mut shop, order, 1_000);
+    outside(&mut shop, order, TICKET - 1_000);
+    assert!(record(&mut shop, order, TICKET, true).is_err());
     assert_eq!(state(&shop, order), (2, TICKET, 0));
+}
+
+#[test]
+fn late_win_brings_the_money_back_once() {
+    let (mut shop, order) = paid();
+    for stage in [DisputeStage::Lost, DisputeStage::Won].repeat(2) {
+        dispute(&mut shop, order, stage);
+    }
+    assert_eq!(state(&shop, order), (0, TOTAL, 0));
 }
 
 #[test]
@@ -307,6 +318,22 @@ fn temporary_refusal_stops_a_refund_after_a_week() {
         assert_eq!(due(&shop).is_empty(), day == 7);
         shop.now_ms += DAY_MS;
     }
+    retry(&mut shop, order).unwrap();
+    assert_eq!(
+        due(&shop),
+        [(0, TOTAL)],
+        "the provider may have it under its number"
+    );
+}
+
+#[test]
+fn refunds_that_together_settle_a_dispute_count_once() {
+    let (mut shop, order) = paid();
+    for reference in ["re_1", "re_2"] {
+        report(&mut shop, order, (reference, 1_000), Unspecified, false);
+    }
+    lose_dispute(&mut shop, order, 2_000);
+    assert_eq!(state(&shop, order), (0, 20_000, 20_000));
 }
 
 #[test]

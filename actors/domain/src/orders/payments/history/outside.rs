@@ -16,6 +16,8 @@ pub struct Outside {
     pub offset: i64,
     /// The part of the disputed amount that was counted as a refund first.
     pub of_dispute: i64,
+    /// The money of a lost dispute that came back, because it was won after all.
+    pub reinstated: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +41,7 @@ pub enum OutsideKind {
     Recorded,
 }
 
-stored!(Outside: refunds manual withdrawn offset of_dispute);
+stored!(Outside: refunds manual withdrawn offset of_dispute reinstated);
 stored!(OutsideRefund: reference amount kind has_failed);
 stored!(OutsideKind: 1 Refund, 2 Reversal, 3 Unspecified, 4 Recorded);
 
@@ -49,9 +51,18 @@ static NONE: Outside = Outside {
     withdrawn: Vec::new(),
     offset: 0,
     of_dispute: 0,
+    reinstated: 0,
 };
 
 impl Outside {
+    /// Returns the sum of the outside refunds that the provider itself has reported.
+    pub fn reported(&self) -> i64 {
+        sum(self
+            .made()
+            .filter(|it| it.kind != OutsideKind::Recorded)
+            .map(|it| it.amount))
+    }
+
     fn made(&self) -> impl Iterator<Item = &OutsideRefund> {
         self.refunds
             .iter()
@@ -68,7 +79,7 @@ impl Charge {
             .unwrap_or(&NONE)
     }
 
-    pub(super) fn outside_mut(&mut self) -> &mut Outside {
+    pub(crate) fn outside_mut(&mut self) -> &mut Outside {
         self.later
             .get_or_insert_default()
             .outside
@@ -80,9 +91,16 @@ impl Charge {
         let Some(dispute) = self.dispute().filter(|it| it.stage != DisputeStage::Won) else {
             return 0;
         };
+        let unspecified = self
+            .outside()
+            .made()
+            .filter(|it| it.kind == OutsideKind::Unspecified);
+        let together = sum(unspecified.map(|it| it.amount));
         let same = self.outside().made().filter(|it| match it.kind {
             OutsideKind::Reversal => true,
-            OutsideKind::Unspecified => self.is_lost() && it.amount == dispute.amount,
+            OutsideKind::Unspecified => {
+                self.is_lost() && [it.amount, together].contains(&dispute.amount)
+            }
             OutsideKind::Refund | OutsideKind::Recorded => false,
         });
         sum(same.map(|it| it.amount)).min(dispute.amount)
@@ -187,13 +205,18 @@ impl Charge {
         let named = all
             .iter()
             .position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
-        let confirmed = all.iter().position(|(_, it)| {
-            is_recorded(it)
-                && !is_recorded(refund)
+        let Some((_, known)) = named.and_then(|at| all.get_mut(at)) else {
+            if matches!(refund.kind, OutsideKind::Refund | OutsideKind::Unspecified)
                 && !refund.has_failed
-                && it.amount == refund.amount
-        });
-        let Some((_, known)) = named.or(confirmed).and_then(|at| all.get_mut(at)) else {
+            {
+                // The provider's reports replace what staff have recorded, however it is split.
+                let mut left = refund.amount;
+                for (_, it) in all.iter_mut().filter(|(_, it)| is_recorded(it)) {
+                    let part = left.min(it.amount);
+                    (it.amount, left) = (it.amount.saturating_sub(part), left.saturating_sub(part));
+                }
+                all.retain(|(_, it)| it.amount > 0);
+            }
             all.push((at_ms, refund.clone()));
             return !refund.has_failed;
         };

@@ -18,9 +18,11 @@ pub struct RefundStop {
     pub at_ms: u64,
     /// The refund is still being tried.
     pub is_temporary: bool,
+    /// It stopped without a final refusal, so the provider may have it.
+    pub has_timed_out: bool,
 }
 
-stored!(RefundStop: number reason request_id at_ms is_temporary);
+stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
@@ -60,7 +62,9 @@ impl Charge {
             return;
         }
         if let Some(earlier) = self.take_stop(stop.number) {
-            stop.is_temporary &= stop.at_ms.saturating_sub(earlier.at_ms) < DELAY_MS_MAX;
+            stop.has_timed_out =
+                stop.is_temporary && stop.at_ms.saturating_sub(earlier.at_ms) >= DELAY_MS_MAX;
+            stop.is_temporary &= !stop.has_timed_out;
             stop.at_ms = earlier.at_ms;
         }
         self.later.get_or_insert_default().stops.push(stop);
@@ -115,10 +119,15 @@ impl Charge {
         }
     }
 
-    /// Tries the stopped refunds again. They get new numbers, because a provider repeats its answer to an old one.
+    /// Tries the stopped refunds again. After a final refusal that takes a new number, or the provider would repeat it.
     pub(crate) fn retry(&mut self, at_ms: u64) {
         for refund in Vec::from_iter(self.stopped().map(|(refund, _)| refund)) {
-            self.replace(refund, refund.amount, None, at_ms);
+            if !self
+                .take_stop(refund.number)
+                .is_some_and(|stop| stop.has_timed_out)
+            {
+                self.replace(refund, refund.amount, None, at_ms);
+            }
         }
     }
 
