@@ -18,7 +18,7 @@ const BOOKINGS_MAX: usize = 60;
 
 impl Payment {
     /// Returns the part of a bank transfer that has arrived and waits for the rest.
-    pub(crate) fn instalments(&self) -> Option<(ChargeName, Money)> {
+    pub fn instalments(&self) -> Option<(ChargeName, Money)> {
         let bookings = &self.transfer()?.bookings;
         let charge = self.charges.iter().find(|it| {
             it.lot == ChargeDisposition::Unmatched

@@ -207,6 +207,10 @@ impl Sale {
 }
 
 fn parts(payment: &Payment) -> usize {
+    // A transfer often has several charges that go back, and staff should see each at once.
+    if payment.transfer().is_some() {
+        return payment.charges.iter().flat_map(|it| it.refunds()).count();
+    }
     payment
         .charges
         .iter()

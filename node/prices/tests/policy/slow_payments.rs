@@ -265,6 +265,20 @@ fn bookings_add_up_once_and_the_excess_is_owed_back() {
 }
 
 #[test]
+fn refund_of_the_price_does_not_wait_behind_that_of_the_excess() {
+    let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+    book(&mut shop, order, "a", euros(PRICE + 1));
+    let resting = shop.sale.payments_due(0, 9, |_, _| true)[0].step();
+    shop.ask(Command::CancelOrder { order }).unwrap();
+    assert_eq!(
+        shop.sale
+            .payments_due(0, 9, |_, step| step != resting)
+            .len(),
+        2
+    );
+}
+
+#[test]
 fn cancelled_event_ends_every_wait() {
     for provider in [CARD, TRANSFER] {
         let (mut shop, hold, order) = checkout(POLICY, provider);
