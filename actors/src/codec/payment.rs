@@ -29,6 +29,9 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         payment
             .charges
             .iter()
+            .filter(|it| {
+                payment.transfer().is_none() || it.money.currency == payment.money.currency
+            })
             .map(part)
             .fold(0, i64::saturating_add)
     };
@@ -82,7 +85,8 @@ pub fn told(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rej
         }),
         refund_due: sum(Charge::owed),
         refunded: sum(Charge::refunded),
-        unmatched: sum(Charge::unmatched),
+        unmatched: sum(Charge::unmatched)
+            - payment.instalments().map_or(0, |(_, money)| money.amount),
     })
 }
 

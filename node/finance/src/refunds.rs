@@ -133,15 +133,22 @@ fn choose<'a>(
     payment: &'a Payment,
     named: Option<&str>,
 ) -> Result<(ChargeName, &'a Charge), Problem> {
-    if named.is_none() && payment.charges.len() > 1 {
-        return Err(Problem::bad_request(
-            "charge: the order has several charges. Name one of them",
-        ));
+    // Paid refunds count too, so that a repeated request means the same charge.
+    let goes_back = |it: &Charge| it.owed() > 0 || it.refunded() > 0 || it.unmatched() > 0;
+    let meant = payment.charges.iter().filter(|it| match named {
+        Some(name) => it.reference.as_bytes() == name.trim().as_bytes(),
+        None => payment.charges.len() == 1 || goes_back(it),
+    });
+    if named.is_none() && payment.charges.len() > 1 && meant.clone().count() != 1 {
+        let ids = payment
+            .charges
+            .iter()
+            .map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
+        return Err(Problem::bad_request(format!(
+            "charge: the order has several charges. Name one of them: {}",
+            Vec::from_iter(ids).join(", ")
+        )));
     }
-    let meant = payment
-        .charges
-        .iter()
-        .filter(|it| named.is_none_or(|name| it.reference.as_bytes() == name.trim().as_bytes()));
     // Two providers may use the same ID.
     let charge = meant
         .max_by_key(|it| it.owed())
