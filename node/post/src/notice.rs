@@ -81,7 +81,7 @@ pub enum About {
         occasion: &'static str,
         amount: String,
         until: String,
-        /// Labels with their values, for a transfer that is still expected.
+        /// Labels with their values. A transfer that has ended has only its reference.
         bank_details: Vec<(String, String)>,
     },
     /// A shop's sign-in link, with a code unless that is empty. It is sent only by email.

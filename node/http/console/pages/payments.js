@@ -1,7 +1,7 @@
 // An event's payments that need a person: refunds, unmatched money, refusals and bank transfers.
 
 import { get } from "../api.js";
-import { empty, panel } from "../components.js";
+import { panel } from "../components.js";
 import { h, link, quiet } from "../dom.js";
 import { amountOf, chargeItem, providerName } from "../payments/charges.js";
 import { transfersPanel } from "../payments/transfers.js";
@@ -17,8 +17,8 @@ function attention(page, tariff, { payments, owing, unmatched }) {
     .filter((one) => one.refund_due > 0 || (one.state === "unmatched" && (payment.state !== "processing" || one.currency !== payment.currency)))
     .map((charge) => ({ payment, charge, isAutomatic: charge.refund_due > 0 && !charge.stopped_refunds.length && !charge.delayed_refunds.length })));
   const shown = charges.sort((one, other) => Number(one.isAutomatic) - Number(other.isAutomatic)).slice(0, SHOWN_MAX);
-  return panel({ title: t("payments.attention"), icon: "alert" },
-    shown.length ? shown.map(({ payment, charge }) => chargeItem(page, tariff, payment, charge)) : empty("check", t("money.calm")),
+  return panel({ title: t("payments.attention"), icon: shown.length ? "alert" : "check" },
+    shown.length ? shown.map(({ payment, charge }) => chargeItem(page, tariff, payment, charge)) : quiet(t("money.calm")),
     charges.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: Math.max(charges.length, owing + unmatched) })));
 }
 

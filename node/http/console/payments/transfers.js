@@ -53,13 +53,15 @@ function upload(page, tariff) {
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["BankTransfer"]} transfer */
-function row({ path, href, zone, may, reload }, tariff, { order_id, hold_id, reference, state, amount, received, deadline }) {
+function row({ path, href, zone, may, reload }, tariff, { order_id, hold_id, reference, state, amount, received, refund_due, deadline }) {
   const [isAwaited, today] = [state === "awaiting", clockAt(now(), zone).slice(0, 10)];
   const record = () => ask(t("payments.received.record"), [
     quiet(t(isAwaited ? "payments.received.hint" : "payments.received.late", { reference })),
     h("div", { class: "pair" }, amountField(amount - received, tariff), input(t("payments.received.day"), "booked_on", { type: "date", required: true, value: today })),
   ], async (given, key) => {
-    await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { ...given, amount: readAmount(given.amount, tariff) }, key);
+    /** @type {Api["BankTransfer"]} */
+    const after = await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { ...given, amount: readAmount(given.amount, tariff) }, key);
+    if (after.received === received && after.refund_due === refund_due) throw new Error(t("payments.received.same"));
     notify(t("payments.received.done"));
     reload();
   });
@@ -79,7 +81,7 @@ export async function transfersPanel(page, tariff) {
   /** @type {Api["BankTransfers"]} */
   const { awaited, transfers } = await get(withQuery(`${path}/bank-transfers`, { search }), signal);
   const title = t("payments.transfers");
-  const headings = [t("column.payment_reference"), t("column.state"), t("payments.deadline"), `#${t("payments.amount")}`, `#${t("payments.received")}`, ""];
+  const headings = [t("payments.reference"), t("column.state"), t("payments.deadline"), `#${t("payments.amount")}`, `#${t("payments.received")}`, ""];
   const actions = may("money:refund") && button(t("payments.upload"), () => upload(page, tariff), awaited ? "primary" : "");
   const finder = h("input", { type: "search", name: "search", value: search, placeholder: t("payments.search"), "aria-label": t("payments.search") });
   return panel({ title, icon: "money", hint: t("payments.transfers.count", { count: awaited }), actions },

@@ -21,7 +21,7 @@ export function paymentsForm(draft) {
       policy.text("statement_descriptor", hint("statement_descriptor"), { maxlength: 22 }),
       optional("slow_payments", { keep_seats: "14 days" }, (fields) => fields.duration("keep_seats", hint("keep_seats")))),
     panel({ title: t("terms.key.bank_transfer"), icon: "money", ...hint("bank_transfer") },
-      optional("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "2 days" }, (fields) => [
+      optional("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "3 days" }, (fields) => [
         fields.text("account_holder", hint("account_holder")), fields.text("iban", {}, { spellcheck: "false" }),
         grid(fields.text("bic"), fields.text("bank_name")),
         grid(["pay_within", "remind_before", "grace"].map((key) => fields.duration(key, hint(key)))),

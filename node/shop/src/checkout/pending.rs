@@ -66,6 +66,7 @@ pub async fn show(
         }
         (problems.notice())
         @if let Some(transfer) = transfer { (instructions(cx, held, payment, transfer)) }
+        @if held.credit > 0 { (ui::notice(Tone::Info, cx.t("pending.voucher"))) }
         p.muted {
             @if held.offered.offer.sends_email { (cx.t("pending.by_email")) } @else {
                 (cx.t("pending.on_screen")) " " a href=(cx.url(link.path(cx))) { (cx.t("checkout.summary")) }
@@ -121,6 +122,7 @@ fn instructions(
         .filter(|_| account_kind == "iban")
         .and_then(|text| orders::text_code(&text, cx.t("pending.transfer.scan")));
     html! {
+        @if held.offered.event.test_mode { (ui::notice(Tone::Warning, cx.t("pending.transfer.test"))) }
         @if transfer.received > 0 {
             (ui::notice(Tone::Warning,
                 cx.tf("pending.transfer.received", &[("amount", &held.money(cx, transfer.received))])))

@@ -102,6 +102,7 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         (true, false) if payment.refund_due + payment.refunded > 0 => {
             ("orders.unpaid.over", "orders.unpaid.refunded")
         }
+        (true, false) if is_slow => ("orders.unpaid.over", "pending.debit.ended"),
         (true, false) => ("orders.unpaid.over", "orders.unpaid.unchanged"),
         (false, false) if is_slow => ("pending.debit.title", "pending.debit.overdue"),
         (false, _) => ("orders.unpaid.checking", "orders.unpaid.wait"),

@@ -183,7 +183,7 @@ impl Facts {
             }
             OutboxTopic::SlowPayment { stage, .. } => {
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
-                let payment = SlowPayment::of(slow?, stage, held_until_ms);
+                let payment = SlowPayment::of(slow?, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
             _ if status == EventStatus::Cancelled => return None,

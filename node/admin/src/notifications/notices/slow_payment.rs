@@ -22,14 +22,20 @@ pub struct SlowPayment {
 }
 
 impl SlowPayment {
-    pub fn of(payment: &Payment, stage: SlowStage, held_until_ms: Option<u64>) -> SlowPayment {
+    pub fn of(
+        payment: &Payment,
+        stage: SlowStage,
+        at_ms: u64,
+        held_until_ms: Option<u64>,
+    ) -> SlowPayment {
         let (mut due, transfer) = (payment.money, payment.transfer());
         due.amount -= transfer.map_or(0, |_| payment.received());
         SlowPayment {
             stage,
             order: payment.order,
             due,
-            until_ms: if stage == SlowStage::Failed {
+            // An instalment may be recorded in the grace period, when the deadline has passed.
+            until_ms: if stage == SlowStage::Failed || payment.slow_deadline_ms() < at_ms {
                 held_until_ms
             } else {
                 Some(payment.slow_deadline_ms())
@@ -68,7 +74,10 @@ impl Writer<'_> {
                 ("bank.name", account.bank_name.clone()),
             ]
         });
+        // A buyer with two reservations must know which one has ended.
+        let ended = payment.transfer.iter().filter(|_| transfer.is_none());
         let bank_details = rows
+            .chain(ended.map(|(_, reference)| ("bank.reference", in_fours(reference))))
             .filter(|(_, value)| !value.is_empty())
             .map(|(key, value)| (self.language.text(key).to_owned(), value))
             .collect();

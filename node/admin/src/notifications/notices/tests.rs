@@ -412,9 +412,9 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             }
             for text in [&email.text, &email.html, &sms] {
                 assert!(tag != "en" || text.contains(words), "{name}: {text}");
-                for detail in ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"] {
-                    assert_eq!(text.contains(detail), is_expected, "{name}: {text}");
-                }
+                let has = ["DE89 3704 0044 0532 0130 00", "RF18 5390 0754 7034"]
+                    .map(|it| text.contains(it));
+                assert_eq!(has, [is_expected, is_transfer], "{name}: {text}");
                 assert!(text.contains("shop.example/o/") && !text.contains("BIC"));
             }
             assert!(email.attachments.is_empty() && !email.html.contains("<Company>"));
