@@ -113,3 +113,22 @@ fn tickets_check_fails_for_an_invalid_code() {
         (Some(1), &json!(false))
     );
 }
+
+#[test]
+fn second_lost_dispute_is_reported_beside_the_first() {
+    let stage = Stage::new("stripe");
+    let terms = stage.terms(5_000, "CNY");
+    assert!(stage.pay(&stage.begin(&terms).unwrap()));
+    stage.server.books().quirk = "disputed twice";
+    let standing = stage
+        .runtime
+        .block_on(stage.provider().real().unwrap().ask(terms))
+        .unwrap();
+    assert_eq!(
+        (
+            standing.charges[0].dispute.unwrap().amount,
+            standing.charges[0].left()
+        ),
+        (500, 3_500)
+    );
+}

@@ -100,6 +100,15 @@ impl Twin for Stripe {
                 }
                 Reply::json(200, found)
             }
+            ["GET", "v1", "disputes"] if books.quirk == "disputed twice" => {
+                let lost = |number: i64| {
+                    json!({
+                        "id": format!("dp_{number}"), "created": number, "status": "lost", "amount": 500 * number,
+                        "currency": books.trades[0].currency, "balance_transactions": [],
+                    })
+                };
+                list(vec![lost(2), lost(1)])
+            }
             ["GET", "v1", "disputes"] => {
                 let trade = &books.trades[place(&fields["charge"])];
                 list(vec![json!({

@@ -92,7 +92,22 @@ impl Stripe {
         }
         if found["disputed"] == true {
             let list = self.get(&format!("/v1/disputes?charge={}", charge.id))?;
-            charge.dispute = dispute(&list["data"][0])?;
+            let mut all = Vec::from_iter(items(&list["data"]));
+            all.sort_by_key(|it| (it["created"].as_i64(), word(&it["id"]).to_owned()));
+            for listed in all {
+                // A sale follows one dispute. What a further one takes counts like a refund.
+                match dispute(listed)? {
+                    first if charge.dispute.is_none() => charge.dispute = first,
+                    Some(further) if further.state == DisputeState::Lost => {
+                        charge.outside.push(outside(
+                            id(&listed["id"])?,
+                            RefundState::Done,
+                            further.amount,
+                        ));
+                    }
+                    _ => {}
+                }
+            }
         }
         Ok(charge)
     }
