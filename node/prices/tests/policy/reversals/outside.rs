@@ -369,3 +369,24 @@ fn any_history_ends_at_zero_when_the_provider_has_refunded_everything() {
         assert_eq!(balance(shop, Account::RefundsDue { provider: 0 }), 0);
     }
 }
+
+#[test]
+fn refund_that_fails_after_completing_keeps_the_reason() {
+    let (mut shop, order) = paid();
+    cancel_event(&mut shop);
+    for number in 0..3 {
+        answer(&mut shop, order, number, true);
+        let (reason, request_id) = ("expired card".into(), String::new());
+        shop.serve(Service::DelayRefund {
+            order,
+            charge: *charge(),
+            number,
+            reason,
+            request_id,
+        })
+        .unwrap();
+        answer(&mut shop, order, number, false);
+    }
+    let charge = &shop.sale.payment(order).unwrap().charges[0];
+    assert_eq!(charge.stopped().next().unwrap().1.reason, "expired card");
+}

@@ -53,12 +53,11 @@ impl Charge {
         Some(stops.remove(at))
     }
 
-    /// Does nothing unless the refund is owed and still being tried.
+    /// Does nothing if the refund has stopped. A completed one keeps a temporary reason, for the failure that follows.
     pub(crate) fn stop(&mut self, mut stop: RefundStop) {
-        if !self
-            .refunds()
-            .any(|it| it.number == stop.number && !it.is_done && !self.is_stopped(&it))
-        {
+        if !self.refunds().any(|it| {
+            it.number == stop.number && (!it.is_done || stop.is_temporary) && !self.is_stopped(&it)
+        }) {
             return;
         }
         if let Some(earlier) = self.take_stop(stop.number) {
