@@ -162,9 +162,12 @@ impl House {
     }
 
     fn pays_for(&self, payment: OrderId, order: OrderId) -> bool {
+        let money = self.sale.case(order).and_then(|it| it.money.as_ref());
+        let premium = money.and_then(|it| Some(it.premium?.fund));
         self.sale
             .funds(order)
-            .iter()
+            .into_iter()
+            .chain(premium.filter(|it| it.amount > 0))
             .any(|fund| fund.source == Source::Payment { order: payment })
     }
 

@@ -213,7 +213,7 @@ pub fn rate_limited_refund(walk: &mut Walk<'_>) -> Result<()> {
         None,
     );
     let switches = |method, body| site.provider.call(method, "switches", &body).unwrap();
-    switches("PUT", json!({ "rate_limited": 2 }));
+    switches("PUT", json!({ "rate_limited": 1 }));
     site.goodwill(walk.orders.last().unwrap(), 100).unwrap();
     walk.await_provider(0);
     assert_eq!(switches("GET", json!(null))["rate_limited"], 0);

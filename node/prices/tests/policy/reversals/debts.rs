@@ -129,6 +129,31 @@ fn vouchers_and_partial_payouts_follow_the_step() {
 }
 
 #[test]
+fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
+    let mut shop = Shop::at_level(3, PRICES, "transfer = 'free'");
+    let seller = shop.buy(1, "");
+    let order = resell(&mut shop, seller, 20_000).unwrap();
+    let most = shop.sale.refundable(order).unwrap();
+    goodwill(&mut shop, order, most - 1_000).unwrap();
+    assert_eq!(shop.sale.funds(order), []);
+    let dispute = Dispute {
+        stage: DisputeStage::Open,
+        amount: 1_000,
+        fee: 0,
+    };
+    shop.serve(Service::RecordDispute {
+        order,
+        charge: *charge(),
+        dispute,
+    })
+    .unwrap();
+    assert!(shop.sale.is_disputed(order));
+    lose_dispute(&mut shop, order, 200);
+    assert!(shop.sale.tickets(order).is_err());
+    assert_eq!(shop.sale.payment(order).unwrap().charges[0].owed(), 800);
+}
+
+#[test]
 fn an_open_dispute_stops_a_staff_refund_and_holds_that_of_a_cancellation() {
     for (level, outcome, on_hold) in [(2, Ok(()), None), (3, Err(OrderDisputed), Some(11_000))] {
         let mut shop = Shop::at_level(level, PRICES, "");
