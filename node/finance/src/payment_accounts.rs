@@ -13,6 +13,8 @@ use onsale_auth::role::Right;
 use onsale_engine::privacy::Master;
 use onsale_engine::providers::stored;
 use onsale_house::till::events::Caller;
+use payments::PaymentId;
+use payments::account::Terms;
 use proto::log::v1::PutPaymentAccount;
 use proto::log::v1::map_change::Change;
 use schemars::JsonSchema;
@@ -50,6 +52,13 @@ pub struct PaymentAccount {
     /// Counted by this node since it started or the account changed.
     pub webhooks_accepted: u64,
     pub webhooks_rejected: u64,
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AccountTestQuery {
+    /// Also opens and closes an unpaid payment in this currency. Stripe then sends a webhook.
+    pub payment_in: Option<String>,
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -115,6 +124,7 @@ pub async fn put(
 pub async fn test(
     admin: &Admin,
     name: &str,
+    query: AccountTestQuery,
     form: PaymentAccountForm,
     by: &Operator,
 ) -> Answer<()> {
@@ -129,13 +139,38 @@ pub async fn test(
         .open_stored(&account, &master)
         .map_err(Problem::bad_request)?;
     admin.admit_account_test(&account.organiser)?;
-    if let Some(real) = provider.real() {
-        real.test().await.map_err(|why| {
-            Problem::new(
-                Reason::Conflict,
-                format!("the connection test failed: {why}"),
+    let Some(real) = provider.real() else {
+        return Ok(());
+    };
+    let failed = |why| {
+        Problem::new(
+            Reason::Conflict,
+            format!("the connection test failed: {why}"),
+        )
+    };
+    real.test().await.map_err(failed)?;
+    if let Some(currency) = query.payment_in {
+        let now_ms = admin.now_ms();
+        // No cluster has an event 0.
+        let terms = Terms {
+            id: PaymentId {
+                event: 0,
+                order: now_ms.into(),
+            },
+            amount: 10_000,
+            currency: currency.to_ascii_uppercase(),
+            started_s: now_ms / 1_000,
+        };
+        if !real.takes(&terms) {
+            return Err(Problem::bad_request(
+                "payment_in: must be a currency that the provider supports",
             )
-        })?;
+            .into());
+        }
+        real.begin(terms.clone(), terms.started_s + 600)
+            .await
+            .map_err(failed)?;
+        real.close(terms).await.map_err(failed)?;
     }
     Ok(())
 }

@@ -28,7 +28,7 @@ pub fn rows(rows: &mut RouteTable) {
         .asks::<RemovalQuery>().answers::<AccountRemoval>()
         .says("Stops new payments to an account, and deletes it unless its payments still need it.");
     rows.post("/v1/payment-accounts/{account}/test", needs(Refund).by_organiser(), test)
-        .takes::<PaymentAccountForm>()
+        .asks::<accounts::AccountTestQuery>().takes::<PaymentAccountForm>()
         .says("Has the provider check an account's credentials. Changes in the body are tested, but not stored.");
     rows.get("/v1/events/{event_id}/payment-accounts", needs(ReadMoney), of_event)
         .answers::<EventAccounts>()
@@ -65,12 +65,13 @@ async fn remove(call: Call) -> Response {
 }
 
 async fn test(call: Call) -> Response {
+    let query = call.query()?;
     let (name, form, by) = (
         call.text("account").to_owned(),
         call.json()?,
         call.operator()?,
     );
-    call.done(move |admin| async move { accounts::test(&admin, &name, form, &by).await })
+    call.done(move |admin| async move { accounts::test(&admin, &name, query, form, &by).await })
         .await
 }
 

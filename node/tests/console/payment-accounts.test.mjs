@@ -1,6 +1,7 @@
 // Payment accounts: Stripe Connect, the connection test, an event's choice and removal.
 
 import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
@@ -10,12 +11,19 @@ import { read } from "./node.mjs";
 
 test("an operator connects an organiser through Stripe Connect, who sees the fee and binds an event", async (t) => {
   const { node } = rig;
-  let connected;
-  const stripe = createServer(({ headers }, response) => {
+  let [connected, secret] = ["", "whsec_other"];
+  const stripe = createServer(async ({ headers, method, url }, response) => {
+    const session = { object: "checkout.session", id: "cs_1", url: "https://pay.invalid", status: url.endsWith("/expire") ? "expired" : "open" };
+    if (session.status === "expired") {
+      const [body, now] = [JSON.stringify({ account: "acct_1", data: { object: session } }), Math.floor(Date.now() / 1000)];
+      const signature = createHmac("sha256", secret).update(`${now}.${body}`).digest("hex");
+      await fetch(address, { method: "POST", body, headers: { "stripe-signature": `t=${now},v1=${signature}` } });
+    }
+    const answer = method === "POST" || url.includes(session.id) ? session : { object: "list", data: [] };
     connected = headers["stripe-account"];
     const isKnown = headers.authorization === "Bearer sk_test_right";
     response.writeHead(isKnown ? 200 : 401, { "request-id": "req_7", connection: "close" });
-    response.end(JSON.stringify(isKnown ? { object: "list", data: [] } : { error: { type: "invalid_request_error", message: "Invalid API Key" } }));
+    response.end(JSON.stringify(isKnown ? answer : { error: { type: "invalid_request_error", message: "Invalid API Key" } }));
   }).listen(0, "127.0.0.1");
   await once(stripe, "listening");
   t.after(() => stripe.close());
@@ -53,7 +61,12 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   await press(organiser, "Test");
   await organiser.getByText("The connection works").waitFor();
   assert.equal(connected, "acct_1");
-  assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), ["Test"]);
+  assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), ["Test", "Check the webhook"]);
+  await press(organiser, "Check the webhook");
+  await organiser.getByText("Webhooks rejected: 1").waitFor();
+  secret = "whsec_1";
+  await press(organiser, "Check the webhook");
+  await organiser.getByText("arrived with a valid signature").waitFor();
   await go(organiser, `#/events/${event_id}/checklist`);
   await press(organiser.locator("[data-item=payments].done"), "Choose accounts");
   await organiser.getByLabel("Use the organiser's default accounts").uncheck();
@@ -62,7 +75,7 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   await organiser.getByRole("dialog").waitFor({ state: "detached" });
   assert.ok((await node.call("GET", `/v1/events/${event_id}/payment-accounts`)).is_bound);
 
-  await press(operator.locator("[data-account^=stripe-connect]"), "Remove");
+  await press(operator.locator("[data-account^=connect]"), "Remove");
   await press(dialog, "Remove");
   await operator.getByText("The account was deleted").waitFor();
   await organiser.reload();

@@ -2,6 +2,7 @@
 
 mod site;
 
+use std::io::Read as _;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 
 use self::site::Site;
 use crate::providers::stage::{PATIENCE, Stage, until};
-use crate::providers::twins::FRONT;
+use crate::providers::twins::{FRONT, State};
 
 const LOOPBACK: &[&str] = &["127.0.0.1"];
 const PUT: &str = "PUT /v1/payment-accounts/opera";
@@ -62,7 +63,15 @@ fn assert_absent(path: &Path, secret: &str) {
     for entry in std::fs::read_dir(path).into_iter().flatten() {
         assert_absent(&entry.unwrap().path(), secret);
     }
-    let bytes = std::fs::read(path).unwrap_or_default();
+    let mut bytes = Vec::new();
+    if path.is_file() {
+        // The rest of a log segment is preallocated and empty.
+        std::fs::File::open(path)
+            .unwrap()
+            .take(2 << 20)
+            .read_to_end(&mut bytes)
+            .unwrap();
+    }
     assert!(
         !String::from_utf8_lossy(&bytes).contains(secret),
         "{}",
@@ -216,6 +225,19 @@ fn removed_account_stays_until_its_refunds_are_done() {
     until("the account is deleted", || {
         (remove("")["is_deleted"] == true).then_some(())
     });
+}
+
+#[test]
+fn test_payment_is_opened_and_expired_so_that_stripe_sends_a_webhook() {
+    let (site, opera, _) = Site::start(1, LOOPBACK);
+    let stage = Stage::new("stripe");
+    site.done(&opera.key, PUT, form(&stage));
+    site.done(
+        &opera.key,
+        "POST /v1/payment-accounts/opera/test?payment_in=usd",
+        json!({}),
+    );
+    assert_eq!(stage.server.books().trades[0].state, State::Closed);
 }
 
 #[test]

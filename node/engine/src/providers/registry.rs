@@ -2,16 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::time::Duration;
 
 use cluster::map::Map;
 use domain::ids::SaleId;
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
 use payments::account::wire::Message;
 use proto::log::v1::PutPaymentAccount;
+use tokio::time::Instant;
 
 use super::{PaymentConfig, Provider, stored};
 use crate::privacy::Master;
 use crate::routing::{ClusterRouter, Router as _};
+
+const LOG_TARGET: &str = "onsale::providers";
+
+/// The pause before another attempt to open an account.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// The most charges for unknown events that a stored account may report. The cluster's list of them is shared.
 const STRAYS_MAX: usize = 100;
@@ -31,7 +38,9 @@ pub struct Providers {
 struct Opened {
     account: Arc<PutPaymentAccount>,
     platform: Option<Arc<PutPaymentAccount>>,
-    provider: Arc<Provider>,
+    /// `None` if it could not be opened.
+    provider: Option<Arc<Provider>>,
+    at: Instant,
 }
 
 impl From<&PaymentConfig> for Providers {
@@ -257,26 +266,30 @@ impl Providers {
         if let Some(known) = opened
             .get(&account.name)
             .filter(|it| it.account == *account && it.platform == platform)
+            .filter(|it| it.provider.is_some() || it.at.elapsed() < RETRY_AFTER)
         {
-            return Some(Arc::clone(&known.provider));
+            return known.provider.clone();
         }
-        // The list of accounts shows why one cannot be opened.
-        let master = self.router.get()?.upgrade()?.master_file().read().ok()?;
-        let config = stored::config(account, map, &master, &self.allow_private).ok()?;
-        let provider = Arc::new(Provider::new(
-            &config,
-            self.breakers.of(Kind::Payment, &account.name),
-        ));
+        let master = self.router.get()?.upgrade()?.master_file().read();
+        let provider = master
+            .map_err(|why| format!("cannot read the master key: {why:#}"))
+            .and_then(|master| stored::config(account, map, &master, &self.allow_private))
+            .inspect_err(|why| {
+                tracing::error!(target: LOG_TARGET, provider = account.name, why, "this node cannot use a payment account");
+            })
+            .map(|config| Arc::new(Provider::new(&config, self.breakers.of(Kind::Payment, &account.name))))
+            .ok();
         opened.retain(|name, _| map.payment_accounts.contains_key(name));
         opened.insert(
             account.name.clone(),
             Opened {
                 account: Arc::clone(account),
                 platform,
-                provider: Arc::clone(&provider),
+                provider: provider.clone(),
+                at: Instant::now(),
             },
         );
-        Some(provider)
+        provider
     }
 }
 

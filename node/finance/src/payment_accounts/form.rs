@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::{is_operator, must_manage};
 
-const NAME_MAX: usize = 32;
+const NAME_MAX: usize = 20;
 const SECRET_BYTES_MAX: usize = 8 << 10;
 
 /// Creates or changes an account. What is omitted stays as it is.

@@ -3,7 +3,7 @@
 import { get, send } from "../api.js";
 import { action, ask, notify, submit, tell } from "../ask.js";
 import { badge, callout, empty, panel } from "../components.js";
-import { bar, button, field, h, quiet, select } from "../dom.js";
+import { bar, button, field, fill, h, quiet, select } from "../dom.js";
 import { organisers } from "../setup/organiser.js";
 import { editAccount, isConnect, pathOf, testButton, titleOf, webhook } from "../setup/payment-account.js";
 import { t } from "../text.js";
@@ -18,6 +18,22 @@ async function remove(page, account, force, key) {
   const kept = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
   if (account.is_active || unfinished_payments) return tell(t("accounts.kept.title"), kept);
   ask(t("accounts.kept.title"), [kept, callout("warn", t("accounts.force.hint"))], (_, again) => remove(page, account, true, again), submit(t("accounts.force"), "danger"));
+}
+
+/** Makes Stripe send a webhook, and waits until this node has counted one.
+ * @param {Page} page @param {Api["PaymentAccount"]} account @param {HTMLElement} outcome */
+async function testWebhook(page, account, outcome) {
+  const read = () => get("/v1/payment-accounts").then((/** @type {Api["PaymentAccounts"]} */ { accounts }) => accounts.find(({ name }) => name === account.name) ?? account);
+  const before = await read();
+  await send("POST", `${pathOf(account.name)}/test?payment_in=USD`, {});
+  fill(outcome, callout("info", t("accounts.ping.waiting")));
+  for (let second = 0; second < 30 && !page.signal.aborted; second++) {
+    const now = await read();
+    if (now.webhooks_rejected > before.webhooks_rejected) return fill(outcome, callout("bad", t("accounts.rejected", { count: now.webhooks_rejected })));
+    if (now.webhooks_accepted > before.webhooks_accepted) return fill(outcome, callout("good", t("accounts.ping.passed")));
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+  }
+  return fill(outcome, callout("warn", t("accounts.ping.silent")));
 }
 
 /** @param {Page} page @param {Api["PaymentAccounts"]} list @param {Api["PaymentAccount"]} account */
@@ -37,7 +53,9 @@ function card(page, list, account) {
     !account.is_usable && callout("bad", t("accounts.unusable")),
     rejected > 0 && callout("warn", t("accounts.rejected", { count: rejected })),
     kind === "stripe_connect" && quiet(t("accounts.fee", { id: settings.account_id, percent: (settings.fee_percent ?? "0").replace(/[ %]+$/, ""), fixed: settings.fee_fixed ?? "0" })),
-    webhook(kind, account.webhook_url), outcome);
+    webhook(kind, account.webhook_url),
+    page.may("money:refund") && ["stripe", "stripe_connect"].includes(kind) && bar(action(t("accounts.ping"), () => testWebhook(page, account, outcome))),
+    outcome);
   element.dataset.account = name;
   return element;
 }

@@ -88,7 +88,7 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
   const draft = `onsale-payment-account ${organiser}`;
   const suffix = localStorage.getItem(draft) ?? newKey().slice(-6);
   localStorage.setItem(draft, suffix);
-  const name = () => known?.name ?? `${kind.value.replace("_", "-")}-${suffix}`;
+  const name = () => known?.name ?? `${kind.value.replace("stripe_", "")}-${suffix}`;
 
   function showWebhook() {
     fill(address, webhook(kind.value, `${base.value.trim().replace(/\/+$/, "")}/payments/${name()}/webhook`));
