@@ -199,7 +199,8 @@ fn outcome(payment: &Payment, money: Money, was_awaited: bool) -> (LineOutcome, 
     } else if payment.stage != Stage::Paid || !was_awaited {
         (
             LineOutcome::RefundDue,
-            "the order was already paid or has ended. Refund the money".into(),
+            "the order was already paid, has ended or can no longer be fulfilled. Refund the money"
+                .into(),
         )
     } else if owed > 0 {
         (
@@ -225,7 +226,7 @@ fn line(finding: &Finding, order: Option<(OrderId, &Expected)>) -> StatementLine
         }
         Verdict::Returned => (
             LineOutcome::Returned,
-            "the bank reversed a booking. Check the order's payment".into(),
+            "money went back. If the order still counts it, record it as a refund".into(),
         ),
         Verdict::Similar => (
             LineOutcome::Similar,

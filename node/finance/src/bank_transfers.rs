@@ -102,6 +102,17 @@ pub async fn record_by_hand(
         })?,
         None => TimeZone::UTC.to_datetime(now).date(),
     };
+    // Time zones and weekends can put a booking date a few days ahead.
+    if day
+        .duration_since(TimeZone::UTC.to_datetime(now).date())
+        .as_hours()
+        > 4 * 24
+    {
+        return Err(Problem::bad_request(format!(
+            "booked_on: {day} is in the future. Use the date on the statement"
+        ))
+        .into());
+    }
     // Two people who mark the same order as paid record one booking.
     let name = match (receipt.amount, &receipt.booked_on) {
         (None, _) => manual_name(day, "rest"),

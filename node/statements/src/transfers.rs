@@ -45,7 +45,7 @@ pub enum Verdict {
     Known,
     /// Staff have recorded this amount for it.
     RecordedByHand(i64),
-    /// The bank has reversed a booking.
+    /// Money went back, as a reversal or a refund.
     Returned,
     /// A person must confirm the order.
     Similar,
@@ -124,7 +124,7 @@ fn read(file: &[u8], options: &Options) -> io::Result<Vec<Finding>> {
             )
         };
         let (mut row, verdict) = match item {
-            Item::Row(row) if row.amount > 0 || row.kind != RowKind::Bank => {
+            Item::Row(row) if row.amount != 0 || row.kind != RowKind::Bank => {
                 is_of_bank &= row.is_bank();
                 (row, Verdict::NoMatch)
             }
@@ -178,13 +178,14 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
             .references()
             .any(|found| quoted().all(|it| it.reference != found));
     let certain = || {
-        if row.kind == RowKind::Returned {
+        if row.kind == RowKind::Returned || row.amount < 0 {
             Verdict::Returned
         } else {
             Verdict::New(String::new())
         }
     };
     match (&exact[..], &similar[..]) {
+        ([], _) if row.kind == RowKind::Bank && row.amount < 0 => Vec::new(),
         ([], []) => whole(None, Verdict::NoMatch),
         ([], &[order]) if row.kind == RowKind::Bank => whole(Some(order), Verdict::Similar),
         ([_, ..], _) if is_sum && !quotes_others => {
@@ -206,6 +207,7 @@ fn assign(finding: Finding, index: &Index<'_>, expected: &[Expected]) -> Vec<Fin
             whole(Some(order), Verdict::Similar)
         }
         (&[order], _) if !quotes_others => whole(Some(order), certain()),
+        _ if row.amount < 0 => whole(None, Verdict::Returned),
         _ => whole(None, Verdict::Ambiguous),
     }
 }

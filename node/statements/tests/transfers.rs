@@ -54,10 +54,10 @@ fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
 fn only_booked_credits_count_in_every_layout() {
     for file in [
         "Konto;1\n\nBuchungstag;Verwendungszweck;Betrag;Waehrung;Info\n04.09.26;@;50,00;EUR;Umsatz gebucht\n05.09.26;@;50,00;EUR;Umsatz vorgemerkt",
-        "Buchungsdatum;Verwendungszweck;Betrag (€)\n04.09.2026;@;50,00 €\n04.09.2026;@;-50,00 €",
-        "Buchungstag;Vorgang/Verwendungszweck;Umsatz;Soll/Haben\n4.9.2026;@;50;H\n4.9.2026;@;50;S",
-        "Datum,Af Bij,Bedrag (EUR),Mededelingen\n20260904,Bij,\"50,00\",@\n20260904,Af,\"50,00\",@",
-        "Date,Description,Paid out,Paid in\n4 Sep 2026,@,,50.00\n4 Sep 2026,@,50.00,\nTotal,,50,50",
+        "Buchungsdatum;Verwendungszweck;Betrag (€)\n04.09.2026;@;50,00 €\n04.09.2026;x;-50,00 €",
+        "Buchungstag;Vorgang/Verwendungszweck;Umsatz;Soll/Haben\n4.9.2026;@;50;H\n4.9.2026;x;50;S",
+        "Datum,Af Bij,Bedrag (EUR),Mededelingen\n20260904,Bij,\"50,00\",@\n20260904,Af,\"50,00\",x",
+        "Date,Description,Paid out,Paid in\n4 Sep 2026,@,,50.00\n4 Sep 2026,x,50.00,\nTotal,,50,50",
         "交易日期,收入金额,支出金额,附言\n2026年9月4日,50,0,@",
     ] {
         assert_eq!(judge(&file.replace('@', A), &[]), [new(0, FIRST)], "{file}");
@@ -133,5 +133,15 @@ fn batch_pays_each_order_except_one_whose_money_went_back() {
     assert_eq!(
         judge(&file, &[]),
         [(Some(1), Returned), new(0, FIRST), (Some(1), Returned)]
+    );
+}
+
+#[test]
+fn debit_that_quotes_the_reference_cancels_its_credit() {
+    let file = csv("50", A) + &csv("-50", &format!("RETURN {A}"));
+    assert_eq!(judge(&file, &[]), vec![(Some(0), Returned); 2]);
+    assert_eq!(
+        judge(&file, &[(FIRST, 5000)]),
+        [(Some(0), Known), (Some(0), Returned)]
     );
 }
