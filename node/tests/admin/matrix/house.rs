@@ -249,6 +249,23 @@ impl House {
         order
     }
 
+    /// Starts a payment by bank transfer, and returns the ID of its order.
+    pub fn await_transfer(&self, event_id: u64) -> String {
+        let policy = "[bank_transfer]\naccount_holder = 'Opera'\niban = 'DE89370400440532013000'\npay_within = '7 days'";
+        self.done("PUT", &format!("/v1/events/{event_id}/policy"), policy);
+        let payment = pb::StartPaymentRequest {
+            event_id,
+            idempotency_key: id(),
+            hold_id: self.hold(best(event_id, 1)).hold_id,
+            order_id: id(),
+            provider: "bank-transfer".into(),
+            ..Default::default()
+        };
+        let order = id_text(&payment.order_id);
+        self.as_shop("start_payment", payment).expect("begins");
+        order
+    }
+
     /// Arms a waiting room, and brings `VISITOR` into its lobby.
     pub fn fill_lobby(&self, event_id: u64, room: &str) {
         self.done("POST", &format!("/v1/events/{event_id}/queue"), room);
