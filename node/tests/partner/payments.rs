@@ -118,7 +118,7 @@ async fn an_abandoned_payment_leaves_its_hold_to_a_bank_transfer() {
     );
 
     let transfer = || StartPaymentRequest {
-        provider: "Bank-Transfer".into(),
+        provider: "Bank_Transfer".into(),
         ..start(&house, &hold_id)
     };
     assert_eq!(

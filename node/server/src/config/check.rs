@@ -149,12 +149,10 @@ impl Config {
             if names.contains(&name) {
                 return Err(fault(&key("name"), format!("{name} is listed twice")));
             }
-            if name == onsale_engine::providers::built_in::NAME
-                || name == domain::Payment::BANK_TRANSFER
-            {
+            if name == onsale_engine::providers::built_in::NAME {
                 return Err(fault(
                     &key("name"),
-                    format!("{name} is a built-in provider. Choose another name"),
+                    format!("{name} is the built-in sandbox. Choose another name"),
                 ));
             }
             names.push(name);

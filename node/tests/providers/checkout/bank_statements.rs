@@ -8,7 +8,7 @@ fn statement_pays_each_order_once_and_then_reconciles() {
     let (stage, event) = (&house.stages["sandbox"], house.event);
     let policy = "[bank_transfer]\naccount_holder = \"Hall\"\niban = \"GB82WEST12345698765432\"\npay_within = \"7 days\"\n";
     house.local.api().set_policy(event, policy).unwrap();
-    let payments = [(); 4].map(|()| stage.runtime.block_on(house.start("bank-transfer")));
+    let payments = [(); 4].map(|()| stage.runtime.block_on(house.start("bank_transfer")));
     let [exact, halves, excess, by_hand] = payments
         .each_ref()
         .map(|it| &it.transfer.as_ref().unwrap().reference);
@@ -57,7 +57,7 @@ fn statement_pays_each_order_once_and_then_reconciles() {
     }
     assert_eq!(
         ctl(&format!(
-            "money reconcile {event} bank.csv --provider bank-transfer"
+            "money reconcile {event} bank.csv --provider bank_transfer"
         ))["matched"],
         6
     );

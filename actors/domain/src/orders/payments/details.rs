@@ -83,8 +83,8 @@ impl BankTransfer {
 }
 
 impl Payment {
-    /// The provider name under which buyers pay into the organiser's bank account.
-    pub const BANK_TRANSFER: &'static str = "bank-transfer";
+    /// The provider name under which buyers pay into the organiser's bank account. No configured name has an underscore.
+    pub const BANK_TRANSFER: &'static str = "bank_transfer";
 
     /// Returns whether the provider may offer methods that take days. This never changes during a payment.
     pub fn allows_slow(&self) -> bool {
