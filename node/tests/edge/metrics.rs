@@ -13,10 +13,10 @@ use super::node::Node;
 pub const SERIES_MAX: usize = 2_000;
 const LOOK_LIMIT: Duration = Duration::from_secs(30);
 
-const LABELS: [&str; 30] = [
+const LABELS: [&str; 31] = [
     "ahead", "bound", "by", "cause", "channel", "class", "code", "command", "ending", "entry",
     "event", "fate", "fault", "form", "group", "kind", "le", "method", "model", "outcome", "phase",
-    "reason", "route", "side", "size", "state", "status", "to", "version", "why",
+    "priority", "reason", "route", "side", "size", "state", "status", "to", "version", "why",
 ];
 
 /// The metrics of a text in Prometheus' format.
