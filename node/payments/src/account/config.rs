@@ -34,7 +34,7 @@ pub enum AccountConfig {
         app_id: String,
         private_key: PathBuf,
         alipay_key: PathBuf,
-        #[serde(default = "enabled")]
+        #[serde(default)]
         mobile_web: bool,
     },
     Wechatpay {
