@@ -41,6 +41,6 @@ export async function open(page) {
   return h("div", { class: "stack payments" },
     attention(page, tariff, list),
     await transfersPanel(page, tariff),
-    listed("pending", tariff, list.payments.filter(({ state, provider }) => state === "processing" && provider !== "bank-transfer")),
+    listed("pending", tariff, list.payments.filter(({ state, provider }) => state === "processing" && provider !== "bank_transfer")),
     listed("refused", tariff, list.refused));
 }

@@ -11,7 +11,7 @@ import { minorUnits } from "../till/amount.js";
 export const amountOf = (amount, { currency }, tariff) => (currency === tariff.currency ? money(amount, tariff) : t("money.minor", { amount, currency }));
 
 /** @param {string} provider */
-export const providerName = (provider) => (provider === "bank-transfer" ? t("terms.key.bank_transfer") : provider);
+export const providerName = (provider) => (provider === "bank_transfer" ? t("terms.key.bank_transfer") : provider);
 
 /** @param {number} amount @param {Api["Tariff"]} tariff */
 export const amountField = (amount, tariff) =>
@@ -29,21 +29,22 @@ export function readAmount(typed, tariff) {
 /** @param {Api["Tariff"]} tariff @param {Api["Charge"]} charge @param {Write} write */
 function recordRefund(tariff, charge, write) {
   const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
-  const isTransfer = charge.provider === "bank-transfer";
+  const isTransfer = charge.provider === "bank_transfer";
   ask(t("payments.record"), [
     quiet(t("payments.record.hint")),
     !isTransfer && choices(t("payments.record.method"), "method", ["bank", "provider"].map((value) => ({ value, label: t(`payments.method.${value}`) })), "bank"),
     charge.currency === tariff.currency ? amountField(stopped || charge.refund_due, tariff) : h("p", {}, amountOf(charge.refund_due, charge, tariff)),
     input(t("payments.record.reference"), "reference", { maxlength: 100 }, t("payments.record.reference.hint")),
     !isTransfer && stopped < charge.refund_due && callout("warn", h("p", {}, t("payments.record.twice")), check(t("payments.record.force"), "force", false)),
-  ], async ({ amount, method = "bank", reference, force }, key) =>
-    write("record-refund", { amount: amount && readAmount(amount, tariff), method, reference, force: isTransfer || Boolean(force) }, key));
+    charge.other_refunds.some((one) => one.method !== "bank" && !one.has_failed) && check(t("payments.record.further"), "further", false),
+  ], async ({ amount, method = "bank", reference, force, further }, key) =>
+    write("record-refund", { amount: amount && readAmount(amount, tariff), method, reference, force: isTransfer || Boolean(method === "bank" ? force : further) }, key));
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["Payment"]} payment @param {Api["Charge"]} charge */
 export function chargeItem({ path, href, zone, rest, may, reload }, tariff, payment, charge) {
   const amount = (/** @type {number} */ minor) => amountOf(minor, charge, tariff);
-  const [isTransfer, isStopped] = [charge.provider === "bank-transfer", charge.stopped_refunds.length > 0];
+  const [isTransfer, isStopped] = [charge.provider === "bank_transfer", charge.stopped_refunds.length > 0];
   /** @type {Write} */
   const write = (verb, body, key) =>
     send("POST", `${path}/payments/${payment.order_id}/${verb}`, { charge: charge.charge, ...body }, key).then(() => (notify(t(`payments.done.${verb}`)), reload()));

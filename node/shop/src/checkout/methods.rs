@@ -4,7 +4,7 @@ use crate::prelude::*;
 use crate::sandbox;
 
 /// The name of bank transfer as a provider.
-pub const BANK_TRANSFER: &str = "bank-transfer";
+pub const BANK_TRANSFER: &str = "bank_transfer";
 const OPTION_BYTES_MAX: usize = 200;
 
 /// Returns a radio button for each provider. The first is selected unless another is `chosen`.
