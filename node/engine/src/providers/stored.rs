@@ -142,6 +142,10 @@ pub(super) fn config(
         source.kind.as_str()
     });
     let secrets = decrypt(source, master).ok_or("secrets: cannot be decrypted with this node's master key. Restore that key, or enter them again")?;
+    if source.kind == "alipay" {
+        // In a node's configuration it is off by default, because older accounts may lack the contract.
+        value["mobile_web"] = json!(true);
+    }
     let mut keys = BTreeMap::new();
     for (name, mut text) in settings(source).into_iter().chain(secrets) {
         let name = name.as_str();

@@ -50,7 +50,7 @@ function items(page, performances, facts) {
   const unpaid = where((one) => !one.is_free && !one.payment_providers.length);
   const [silent, tests, final] = [where((one) => !one.sends_email), where((one) => one.test_mode), where((one) => !one.has_refund_rule)];
   const isDescribed = performances.every(({ listing }) => Object.values(listing.texts).some(({ description }) => description));
-  const providers = listed(payment_providers.map((name) => (name === "bank-transfer" ? t("checklist.payments.transfer") : name)));
+  const providers = listed(payment_providers.map((name) => (name === "bank_transfer" ? t("checklist.payments.transfer") : name)));
   /** @param {unknown[]} lacking */
   const state = (lacking) => (lacking.length ? "missing" : "done");
   return [

@@ -258,7 +258,7 @@ impl House {
             idempotency_key: id(),
             hold_id: self.hold(best(event_id, 1)).hold_id,
             order_id: id(),
-            provider: "bank-transfer".into(),
+            provider: domain::Payment::BANK_TRANSFER.into(),
             ..Default::default()
         };
         let order = id_text(&payment.order_id);
