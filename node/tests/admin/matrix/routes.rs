@@ -229,6 +229,28 @@ impl Route {
                 house.done("PATCH", &contact, r#"{"email": "ada@buyer.example"}"#);
                 order
             }
+            "{order_id}"
+                if self.path.ends_with("/retry-refund")
+                    || self.path.ends_with("/record-refund") =>
+            {
+                let (order, path) = (
+                    house.await_transfer(*event),
+                    format!("/v1/events/{}", *event),
+                );
+                house.done(
+                    "POST",
+                    &format!("{path}/bank-transfers/{order}/receipts"),
+                    "{}",
+                );
+                house.done("POST", &format!("{path}/orders/{order}/cancel"), "");
+                order
+            }
+            "{order_id}"
+                if self.tail() == "/payments/{order_id}"
+                    || self.path.contains("/bank-transfers/") =>
+            {
+                house.await_transfer(*event)
+            }
             "{order_id}" => id_text(&house.order(best(*event, 1))),
             "{hold_id}" if self.path.ends_with("/reservation") => {
                 crate::admin::counter::reserve(house, *event)
