@@ -22,6 +22,7 @@ mod close_period;
 mod close_sale;
 mod confirm_hold;
 mod decide_season;
+mod delay_refund;
 mod describe_checkout;
 mod describe_order;
 mod describe_ticket;
@@ -91,6 +92,7 @@ mod resend_order;
 mod reserve_hold;
 mod resolve_messages;
 mod resume_sale;
+mod retry_refund;
 mod return_tickets;
 mod review_unusual;
 mod rewind_post;
@@ -275,27 +277,6 @@ commands! {
     173 DelayRefund       "delay_refund"     Provider Neither Repeated   Other    3;
     174 RetryRefund       "retry_refund"     Operator Neither Remembered Other    3;
     175 RecordManualRefund "record_manual_refund" Operator Frees Remembered Other 3;
-}
-
-impl CommandKind {
-    /// Returns whether such a command erases personal data, which every node then has to scrub from its files.
-    #[inline]
-    pub const fn erases(self) -> bool {
-        matches!(
-            self,
-            CommandKind::EraseEnvelopes | CommandKind::ExpireEnvelopes
-        )
-    }
-
-    /// Returns whether a sale with a waiting room refuses such a command: it takes seats and shows no pass.
-    #[inline]
-    pub const fn lacks_pass(self) -> bool {
-        let shows_one = matches!(
-            self,
-            CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken
-        );
-        matches!(self.about().seats, Seats::Takes) && !shows_one
-    }
 }
 
 /// One command with who asks and the key that makes a retry safe.

@@ -1,6 +1,8 @@
 //! The columns of the table of commands: what the rest of the system has to know about a command without looking
 //! into it.
 
+use super::CommandKind;
+
 /// Who may ask for a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AskedBy {
@@ -64,6 +66,27 @@ pub struct About {
     pub load: Load,
     /// The log level from which on a group's log may hold it.
     pub level: u32,
+}
+
+impl CommandKind {
+    /// Returns whether such a command erases personal data, which every node then has to scrub from its files.
+    #[inline]
+    pub const fn erases(self) -> bool {
+        matches!(
+            self,
+            CommandKind::EraseEnvelopes | CommandKind::ExpireEnvelopes
+        )
+    }
+
+    /// Returns whether a sale with a waiting room refuses such a command: it takes seats and shows no pass.
+    #[inline]
+    pub const fn lacks_pass(self) -> bool {
+        let shows_one = matches!(
+            self,
+            CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken
+        );
+        matches!(self.about().seats, Seats::Takes) && !shows_one
+    }
 }
 
 macro_rules! commands {

@@ -188,7 +188,7 @@ impl Sale {
                 number,
                 reason,
                 request_id,
-            } => self.stop_refund((*order, charge, *number), [reason, request_id], true),
+            } => self.delay_refund((*order, charge, *number), [reason, request_id]),
             RetryRefund { order, charge } => self.retry_refund(*order, charge),
             RecordManualRefund {
                 order,
