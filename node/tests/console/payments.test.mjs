@@ -191,6 +191,7 @@ test("payments", async (t) => {
     await page.getByRole("heading", { name: "Your payment is being processed" }).waitFor();
     await inspect(page, "payments-debit");
     const chosen = await seats(await followEmail(t, "cleo", "Payment in progress"));
+    const [link] = (await node.call("GET", `${api}/emails`)).emails[0].text.match(/http\S+\/o\/\S+/);
     await listed("Pending debits");
     await stripe.settle(stripe.all("checkout.session")[0], false);
     const again = await followEmail(t, "cleo", "Payment failed", "pay another way by");
@@ -200,6 +201,8 @@ test("payments", async (t) => {
     await pay(again, "cleo", "Card");
     await press(again, "Card");
     await hasTickets(again);
+    await again.goto(link);
+    await again.getByRole("heading", { name: "You have paid another way" }).waitFor();
   });
 
   await t.test("an unpaid transfer gets a reminder, and a notice when it ends", async (t) => {

@@ -69,7 +69,7 @@ function row({ path, href, zone, may, reload }, tariff, { order_id, hold_id, ref
     (_, key) => send("POST", `${path}/holds/${hold_id}/release`, undefined, key).then(reload), submit(t("payments.release"), "danger"));
   const shown = isAwaited && Date.parse(deadline) < now() ? "overdue" : state;
   return [
-    h("code", {}, state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference),
+    h("code", { class: "reference" }, state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference),
     badge(t(`payments.transfer.${shown}`), { paid: "good", overdue: "warn" }[shown]), time(deadline, zone, "day"), money(amount, tariff), money(received, tariff),
     bar(may("money:refund") && button(t("payments.received.record"), record, "small"), isAwaited && may("orders:manage") && button(t("payments.release"), release, "small ghost danger")),
   ];

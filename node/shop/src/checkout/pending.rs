@@ -20,6 +20,10 @@ pub async fn reopen(cx: Context) -> Reply {
     let hold = match id.read(&cx, event_id).await {
         Ok(hold) if payment.was_processing && id.attempts(&cx).contains(&link.id()) => hold,
         Err(refusal) if !is_gone(&refusal) => return Err(refusal.into()),
+        // The other attempt may have another email address, so this link does not open its tickets.
+        Err(refusal) if refusal.is("HOLD_CONFIRMED") => {
+            return cx.redirect(format!("{}?ended=paid", link.path(&cx)));
+        }
         _ => return cx.redirect(format!("{}?ended=1", link.path(&cx))),
     };
     let mut basket = Basket {

@@ -97,7 +97,9 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         return cx.redirect(format!("{}/payment", link.path(cx)));
     }
     let is_over = payment.state() == api::PaymentState::Over;
+    let is_replaced = is_slow && cx.value("ended") == "paid";
     let (title, text) = match (is_over, payment.transfer.is_some()) {
+        (true, _) if is_replaced => ("pending.replaced", "pending.replaced_hint"),
         (true, true) => ("checkout.released", "pending.transfer.ended"),
         (true, false) if payment.refund_due + payment.refunded > 0 => {
             ("orders.unpaid.over", "orders.unpaid.refunded")
@@ -115,7 +117,9 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         @if is_over {
             div.row {
                 a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) }
-                a.button href=(cx.url(format!("/e/{}", link.event_id))) { (cx.t("checkout.choose_others")) }
+                @if !is_replaced {
+                    a.button href=(cx.url(format!("/e/{}", link.event_id))) { (cx.t("checkout.choose_others")) }
+                }
             }
         }
     };
