@@ -76,13 +76,13 @@ async fn test(call: Call) -> Response {
 }
 
 async fn of_event(call: Call) -> Response {
-    let event_id = call.number("event_id")?;
-    call.answer(move |admin| async move { events::show(&admin, event_id).await })
+    let (event_id, by) = (call.number("event_id")?, call.operator()?);
+    call.answer(move |admin| async move { events::show(&admin, event_id, &by).await })
         .await
 }
 
 async fn bind(call: Call) -> Response {
-    let (event_id, request) = (call.number("event_id")?, call.json()?);
-    call.done(move |admin| async move { events::bind(&admin, event_id, request).await })
+    let (event_id, request, by) = (call.number("event_id")?, call.json()?, call.operator()?);
+    call.done(move |admin| async move { events::bind(&admin, event_id, request, &by).await })
         .await
 }

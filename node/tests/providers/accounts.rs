@@ -165,8 +165,14 @@ fn account_serves_only_the_events_of_its_organiser() {
         usage,
         json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
     );
-    site.done(
+    site.refused(
         &opera.key,
+        &bind,
+        json!({ "accounts": ["sandbox"] }),
+        "event's organiser",
+    );
+    site.done(
+        &site.operator,
         &bind,
         json!({ "accounts": ["Sandbox", "opera", "opera"] }),
     );

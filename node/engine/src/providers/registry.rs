@@ -131,21 +131,22 @@ impl Providers {
                     .filter(|name| allowed.contains(name))
                     .collect()
             }
-            None => {
-                // An account that is switched off counts, so that its money does not quietly go to the operator.
-                let has_own = map
-                    .payment_accounts_of(organiser)
-                    .any(|it| it.kind != stored::PLATFORM)
-                    || self
-                        .visible(&map)
-                        .any(|(_, owner)| owner == Some(organiser));
-                self.allowed(&map, organiser, organiser.is_empty() || !has_own)
-            }
+            None => self.defaults(&map, organiser),
         };
         names
             .into_iter()
             .filter_map(|name| self.get_in(&map, name))
             .collect()
+    }
+
+    /// Returns the accounts of an organiser's events that are not bound.
+    pub fn defaults<'a>(&'a self, map: &'a Map, organiser: &'a str) -> Vec<&'a str> {
+        // An account that is switched off counts, so that its money does not quietly go to the operator.
+        let has_own = map
+            .payment_accounts_of(organiser)
+            .any(|it| it.kind != stored::PLATFORM)
+            || self.visible(map).any(|(_, owner)| owner == Some(organiser));
+        self.allowed(map, organiser, organiser.is_empty() || !has_own)
     }
 
     /// Returns the accounts to which an organiser's events can be bound.

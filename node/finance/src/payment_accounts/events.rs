@@ -6,7 +6,7 @@ use domain::ids::SaleId;
 use domain::{ChargeDisposition, Sale};
 use futures::FutureExt as _;
 use onsale_admin::Admin;
-use onsale_api::operation::Answer;
+use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_house::till::events::{Caller, read};
 use proto::log::v1::map_change::Change;
@@ -14,7 +14,7 @@ use proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::AccountRemoval;
+use super::{AccountRemoval, is_operator};
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct EventAccounts {
@@ -43,7 +43,7 @@ pub struct BindAccounts {
     pub accounts: Vec<String>,
 }
 
-pub async fn show(admin: &Admin, event_id: u64) -> Answer<EventAccounts> {
+pub async fn show(admin: &Admin, event_id: u64, by: &Operator) -> Answer<EventAccounts> {
     let usage = read(admin, event_id, |_| false, |sale, _| count(sale)).await?;
     let (organiser, map, providers) = (
         admin.entry(event_id)?.organiser,
@@ -57,19 +57,20 @@ pub async fn show(admin: &Admin, event_id: u64) -> Answer<EventAccounts> {
             .map(|it| it.name.as_str().to_owned())
             .collect(),
         is_bound: map.payment_bindings.contains_key(&event_id),
-        available: providers
-            .allowed(&map, &organiser, true)
-            .into_iter()
-            .map(str::to_owned)
-            .collect(),
+        available: available(admin, event_id, &organiser, by),
         organiser,
         usage,
     })
 }
 
-pub async fn bind(admin: &Admin, event_id: u64, request: BindAccounts) -> Answer<()> {
-    let (organiser, map) = (admin.entry(event_id)?.organiser, admin.map());
-    let allowed = admin.providers().allowed(&map, &organiser, true);
+pub async fn bind(
+    admin: &Admin,
+    event_id: u64,
+    request: BindAccounts,
+    by: &Operator,
+) -> Answer<()> {
+    let organiser = admin.entry(event_id)?.organiser;
+    let allowed = available(admin, event_id, &organiser, by);
     let mut names: Vec<String> = Vec::new();
     for typed in &request.accounts {
         let name = allowed
@@ -81,8 +82,8 @@ pub async fn bind(admin: &Admin, event_id: u64, request: BindAccounts) -> Answer
                     allowed.join(", ")
                 ))
             })?;
-        if !names.iter().any(|known| known == name) {
-            names.push((*name).to_owned());
+        if !names.contains(name) {
+            names.push(name.clone());
         }
     }
     let change = Change::BindPaymentAccounts(BindPaymentAccounts {
@@ -90,6 +91,24 @@ pub async fn bind(admin: &Admin, event_id: u64, request: BindAccounts) -> Answer
         names,
     });
     admin.change_for_organiser(&organiser, change).await
+}
+
+/// Only an operator can add a shared account for an organiser that has its own, because that avoids the platform's fee.
+fn available(admin: &Admin, event_id: u64, organiser: &str, by: &Operator) -> Vec<String> {
+    let map = admin.map();
+    let defaults = admin.providers().defaults(&map, organiser);
+    let bound = map.payment_bindings.get(&event_id);
+    let all = admin
+        .providers()
+        .allowed(&map, organiser, true)
+        .into_iter()
+        .map(str::to_owned);
+    all.filter(|name| {
+        is_operator(by)
+            || defaults.contains(&name.as_str())
+            || bound.is_some_and(|it| it.contains(name))
+    })
+    .collect()
 }
 
 /// Adds up what still depends on an account, in all events that could have used it.
@@ -110,7 +129,7 @@ pub(super) async fn usage(
         .collect();
     let (read, unavailable) = caller
         .each(&events, "payment-accounts", |event_id| {
-            show(admin, event_id).boxed()
+            show(admin, event_id, &caller.by).boxed()
         })
         .await?;
     let usages = || {

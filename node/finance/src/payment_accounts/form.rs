@@ -143,7 +143,7 @@ fn new(
             "name: must be 1 to {NAME_MAX} letters, digits or hyphens"
         )));
     }
-    if [Payment::TEST_PROVIDER, Payment::BANK_TRANSFER].contains(&name.as_str())
+    if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str())
         || admin.providers().find(&name).is_some()
     {
         return Err(taken());

@@ -55,7 +55,7 @@ export function testButton(outcome, test) {
     fill(outcome);
     fill(outcome, await running.then(() => callout("good", t("accounts.test.passed")),
       (error) => (error.reason === "CONFLICT" ? callout("bad", h("strong", {}, t("accounts.test.failed")),
-        h("p", { lang: "en", class: "team-wrap" }, error.message.replace("the connection test failed: ", ""))) : problemBox(error, null))));
+        h("p", { lang: "en", class: "team-wrap" }, error.message.replace(/^the connection test failed: (refused[a-z ]*: )?/, ""))) : problemBox(error, null))));
     outcome.scrollIntoView({ block: "nearest" });
     control.ariaBusy = null;
   });
