@@ -55,13 +55,37 @@ impl Purchase {
         format!("{count}{name}{date}")
     }
 
+    /// Takes the descriptor from another name of the event if the buyer's title gives none.
+    pub fn fall_back_on(&mut self, name: &str) {
+        if self.statement_text().is_none() {
+            let named = Purchase {
+                event: name.to_owned(),
+                ..Purchase::default()
+            };
+            self.descriptor = named.statement_text().unwrap_or_default();
+        }
+    }
+
     /// Returns the descriptor in the characters that card networks accept, unless it has no Latin letter.
     pub(super) fn statement_text(&self) -> Option<String> {
         let (text, length) = match self.descriptor.trim() {
             "" => (self.event.as_str(), DEFAULT_DESCRIPTOR_MAX),
             own => (own, DESCRIPTOR_MAX),
         };
-        let upper = text.to_uppercase();
+        // These letters have no decomposition.
+        let spelled = [
+            ('Œ', "OE"),
+            ('Æ', "AE"),
+            ('Ø', "O"),
+            ('Ł', "L"),
+            ('Đ', "D"),
+            ('Þ', "TH"),
+        ];
+        let upper = spelled
+            .into_iter()
+            .fold(text.to_uppercase(), |text, (letter, plain)| {
+                text.replace(letter, plain)
+            });
         let is_kept = |it: &char| it.is_ascii_alphanumeric() || " .-".contains(*it);
         let kept: String = upper.nfkd().filter(is_kept).collect();
         let kept = kept.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -97,6 +121,16 @@ impl Purchase {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn descriptor_falls_back_on_a_latin_name() {
+        let mut purchase = Purchase {
+            event: "魔笛".into(),
+            ..Purchase::default()
+        };
+        purchase.fall_back_on("Œuvre");
+        assert_eq!(purchase.statement_text().as_deref(), Some("OEUVRE"));
+    }
 
     fn of(event: &str) -> Purchase {
         Purchase {
