@@ -53,7 +53,7 @@ impl Admin {
     }
 
     /// Returns the key under which an event's tags are made; `None` if it holds no personal data.
-    pub(crate) async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<Master>>> {
+    pub async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<Master>>> {
         if self.look(replica, |sale, _| sale.vault().held()).await? == 0 {
             return Ok(None);
         }

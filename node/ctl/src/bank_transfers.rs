@@ -19,7 +19,7 @@ pub enum BankTransfers {
     List {
         /// Event ID or unique name.
         event: u64,
-        /// An order ID, or a part of a reference. Finds transfers in every state.
+        /// An order ID, a part of a reference, or the buyer's name or email address. Finds transfers in every state.
         #[arg(long)]
         search: Option<String>,
     },

@@ -11,6 +11,7 @@ use onsale_admin::Admin;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, moment_text};
+use onsale_engine::privacy::PersonSearch;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use statements::transfers::manual_name;
@@ -22,7 +23,8 @@ const AMOUNT_MAX: i64 = 1_000_000_000_000;
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BankTransferSearch {
-    /// An order ID, or a part of a reference. It finds transfers in every state.
+    /// An order ID, a part of a reference or, with access to personal data, the buyer's name or email address. It finds
+    /// transfers in every state.
     pub search: Option<String>,
 }
 
@@ -64,13 +66,27 @@ pub async fn list(
     admin: &Admin,
     event_id: u64,
     asked: BankTransferSearch,
+    reads_personal: bool,
 ) -> Answer<BankTransfers> {
-    let search = fold(&asked.search.unwrap_or_default()).to_uppercase();
+    let typed = asked.search.unwrap_or_default();
+    let search = fold(&typed).to_uppercase();
+    let master = if reads_personal && !search.is_empty() {
+        admin.master_of(&admin.proved(event_id).await?).await?
+    } else {
+        None
+    };
+    let person = master.map(|master| PersonSearch::new(master, event_id, typed.trim()));
     let order = u128::from_str_radix(&search, 16).ok().map(OrderId);
     let listed = admin.report(event_id, move |sale, _| {
         let is_meant = |payment: &&Payment| match search.as_str() {
             "" => payment.is_processing(),
-            part => order == Some(payment.order) || reference(payment).contains(part),
+            part => {
+                order == Some(payment.order)
+                    || reference(payment).contains(part)
+                    || person
+                        .as_ref()
+                        .is_some_and(|person| sale.payers(payment.order).any(|it| person.finds(it)))
+            }
         };
         let mut found = Vec::from_iter(sale.bank_transfers().filter(is_meant));
         found.sort_unstable_by_key(|payment| (payment.slow_deadline_ms(), payment.order));

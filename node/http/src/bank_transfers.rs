@@ -32,8 +32,11 @@ pub fn rows(rows: &mut RouteTable) {
 
 async fn list(call: Call) -> Response {
     let (event_id, asked) = (call.number("event_id")?, call.query()?);
-    call.answer(move |admin| async move { bank_transfers::list(&admin, event_id, asked).await })
-        .await
+    let reads_personal = call.operator()?.role.may(ReadPersonal);
+    call.answer(move |admin| async move {
+        bank_transfers::list(&admin, event_id, asked, reads_personal).await
+    })
+    .await
 }
 
 async fn import(call: Call) -> Response {

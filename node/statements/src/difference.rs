@@ -105,7 +105,8 @@ impl DifferenceKind {
     pub fn action(self) -> &'static str {
         match self {
             Self::AtProviderOnly => {
-                "Look it up at the provider, then record it with its order or return the money."
+                "Look it up at the provider. If money came in, record it with its order or return the money. If it went \
+                 out, do not pay again: the tickets stay valid until you use `payments record-refund --method provider`."
             }
             Self::WithUsOnly => {
                 "Look for it in the next statement, then ask the provider whether the money moved."

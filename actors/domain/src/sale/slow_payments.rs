@@ -13,7 +13,7 @@ use crate::policy::BankTransferPolicy;
 use crate::price::Word;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::vault::{Kept, Origin};
+use crate::vault::{Envelope, Kept, Origin};
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
 const RETRY_MS: u64 = 86_400_000;
@@ -32,6 +32,14 @@ impl Sale {
     pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
         let all = self.orders.payments().into_iter().flat_map(Payments::all);
         all.filter(|payment| payment.transfer().is_some())
+    }
+
+    /// Returns the contact of an order, or the people in its checkout while it is unpaid.
+    pub fn payers(&self, order: OrderId) -> impl Iterator<Item = &Arc<Envelope>> {
+        let unpaid = self.vault.checkouts(order..=order);
+        unpaid
+            .map(|(_, _, kept)| &kept.envelope)
+            .chain(self.contact(order))
     }
 
     /// Returns the payment that an `OutboxTopic::SlowPayment` is about.
