@@ -141,6 +141,9 @@ test("payments", async (t) => {
     assert.equal(await later.innerText("#reference"), reference);
     await listed("The account has no business name.");
     await inspect(office, "payments-awaited");
+    for (const [buyer, count] of [["ada", 1], ["nobody", 0]]) {
+      assert.equal((await node.call("GET", `${api}/bank-transfers?search=${buyer}@example.org`)).transfers.length, count);
+    }
 
     const first = [`Karten ${reference.toLowerCase()}`, "50,00"];
     assert.deepEqual(await upload(first, ["Spende", "10,00"]), ["Paid in part (1)", "No match (1)"]);

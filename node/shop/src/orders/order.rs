@@ -100,6 +100,9 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     let is_replaced = is_slow && cx.value("ended") == "paid";
     let (title, text) = match (is_over, payment.transfer.is_some()) {
         (true, _) if is_replaced => ("pending.replaced", "pending.replaced_hint"),
+        (true, true) if payment.refund_due + payment.refunded > 0 => {
+            ("checkout.released", "pending.transfer.late")
+        }
         (true, true) => ("checkout.released", "pending.transfer.ended"),
         (true, false) if payment.refund_due + payment.refunded > 0 => {
             ("orders.unpaid.over", "orders.unpaid.refunded")
