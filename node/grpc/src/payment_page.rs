@@ -179,6 +179,7 @@ fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
     if let Some(entry) = partners.router.event(SaleId(request.event_id)) {
         let event = Performance::of(&entry);
         purchase.event = event.title(&purchase.language).to_owned();
+        purchase.fall_back_on(event.title("en"));
         purchase.date = event
             .starts_at_ms
             .map(|at_ms| event.zone.show(at_ms))

@@ -141,7 +141,9 @@ pub(super) fn config(
     } else {
         source.kind.as_str()
     });
-    let secrets = decrypt(source, master).ok_or("secrets: cannot be decrypted with this node's master key. Restore that key, or enter them again")?;
+    let secrets = decrypt(source, master).ok_or(
+        "secrets: cannot be decrypted with this node's master key. Install the cluster's key",
+    )?;
     if source.kind == "alipay" {
         // In a node's configuration it is off by default, because older accounts may lack the contract.
         value["mobile_web"] = json!(true);

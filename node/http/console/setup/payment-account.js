@@ -69,7 +69,7 @@ function control(name, type, platforms, known) {
   const plain = { autocapitalize: "off", spellcheck: "false" };
   const secret = { ...plain, required: !known, placeholder: known && t("accounts.kept") };
   switch (type) {
-    case "secret": return input(label, name, { ...secret, type: "password", autocomplete: "new-password" }, hint);
+    case "secret": return input(label, name, { ...secret, type: "password", pattern: name === "webhook_secret" && "\\s*whsec_.+", autocomplete: "new-password" }, hint);
     case "key": return field(label, h("textarea", { ...secret, name, rows: 3, autocomplete: "off" }), t("accounts.key.hint"));
     case "on": case "off": return check(label, name, value ? value === "true" : type === "on");
     case "platform": return field(label, select({ name, required: true }, platforms.map((one) => [one, one]), value));
