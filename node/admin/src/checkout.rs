@@ -47,7 +47,8 @@ impl Admin {
     }
 
     /// Returns where the buyer of a link pays. The error is `Busy` at a rate limit, `BadRequest` if the provider has
-    /// refused the payment for good, and `Conflict` if the account takes no payments at present.
+    /// refused the payment for good, `Conflict` if the account takes no payments at present, and `AlreadyExists` if the
+    /// payment is open on another device.
     pub async fn send_on(&self, at: &Checkout, link: &Link) -> Result<Begun, Problem> {
         let is_late = self.now_ms() / 1_000 >= link.until_s;
         if is_late || matches!(self.see(link.terms.id).await, Seen::Ended) {
@@ -61,7 +62,23 @@ impl Admin {
             .begin_for(link.terms.clone(), link.until_s, link.purchase.clone())
             .await;
         let why = match begun {
-            Ok(begun) => return Ok(begun),
+            Ok(begun) => {
+                if matches!(begun, Begun::Code(_))
+                    && link.purchase.phone.is_some()
+                    && at.real.has_mobile_page()
+                {
+                    tracing::warn!(
+                        target: LOG_TARGET,
+                        provider = at.provider.name.as_str(), payment = %link.terms.id,
+                        "a phone got a QR code because H5 was refused. Unless the payment began on a \
+                         computer, check the account's H5 contract"
+                    );
+                }
+                return Ok(begun);
+            }
+            Err(why @ Failure::BegunElsewhere) => {
+                return Err(Problem::new(Reason::AlreadyExists, why.to_string()));
+            }
             Err(why) => why,
         };
         let problem = at.failed(&why);

@@ -60,7 +60,24 @@ fn open(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Probl
 
 async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
     let (at, mut link) = open(&request, &app)?;
-    link.purchase.phone = phone_address(&request);
+    let agent = request.headers().get(USER_AGENT);
+    let agent = agent
+        .map(|it| String::from_utf8_lossy(it.as_bytes()))
+        .unwrap_or_default();
+    if ["Mobi", "Android", "iPhone", "iPad"]
+        .iter()
+        .any(|word| agent.contains(word))
+    {
+        // WeChat's own browser opens neither provider's mobile page, and an order made now would rule that page out.
+        if agent.contains("MicroMessenger") && at.real.has_mobile_page() {
+            let lines = [
+                "请点击右上角“…”，选择“在浏览器打开”以继续支付。",
+                "To pay, tap … at the top right and open this page in your browser.",
+            ];
+            return Ok(answer(StatusCode::OK).body(page::explanation(&lines, &link.back)));
+        }
+        link.purchase.phone = buyer_address(&request);
+    }
     let (admin, asked) = (Arc::clone(&app.admin), (at.clone(), link.clone()));
     let begun = app
         .runtime
@@ -101,30 +118,27 @@ async fn send_on(request: HttpRequest, app: Data<AppState>) -> Response {
     })
 }
 
-/// Returns the buyer's address if the browser is a phone's. Any proxy's header is believed: the address goes only to the
+/// Returns the first public address on the request's way. Any proxy's header is believed: the address goes only to the
 /// provider, which compares it with the one that it sees.
-fn phone_address(request: &HttpRequest) -> Option<IpAddr> {
-    let agent = String::from_utf8_lossy(request.headers().get(USER_AGENT)?.as_bytes());
-    // WeChat's own browser opens neither provider's mobile product.
-    if !["Mobi", "Android", "iPhone", "iPad"]
-        .iter()
-        .any(|word| agent.contains(word))
-        || agent.contains("MicroMessenger")
-    {
-        return None;
-    }
-    let forwarded = request
-        .connection_info()
-        .realip_remote_addr()
-        .and_then(|text| {
-            let with_port = text.parse::<SocketAddr>().map(|it| it.ip());
-            with_port.or_else(|_| text.parse()).ok()
-        });
-    Some(
-        forwarded
-            .or(request.peer_addr().map(|it| it.ip()))?
-            .to_canonical(),
-    )
+fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
+    let info = request.connection_info();
+    let lines = request
+        .headers()
+        .get_all("x-forwarded-for")
+        .filter_map(|it| it.to_str().ok());
+    let texts = lines
+        .flat_map(|line| line.split(','))
+        .chain(info.realip_remote_addr());
+    let forwarded = texts.map(str::trim).filter_map(|text| {
+        let with_port = text.parse::<SocketAddr>().map(|it| it.ip());
+        with_port.or_else(|_| text.parse()).ok()
+    });
+    let all = forwarded.chain(request.peer_addr().map(|it| it.ip()));
+    all.map(|it| it.to_canonical())
+        .min_by_key(|address| match address {
+            IpAddr::V4(it) => it.is_loopback() || it.is_private(),
+            IpAddr::V6(it) => it.is_loopback() || it.is_unique_local(),
+        })
 }
 
 /// Tells the buyer whether to wait, to reload, or to choose another method.
@@ -147,6 +161,12 @@ fn not_begun(problem: &Problem, shop: &str) -> HttpResponse {
             "The provider has refused this payment. Return to the shop and choose another method.",
             "支付服务商拒绝了这笔付款。请返回商店并选择其他支付方式。",
             &problem.detail,
+        ]
+    } else if problem.is(Reason::AlreadyExists) {
+        response.status(StatusCode::CONFLICT);
+        &[
+            "This payment is already open. Finish it where you began it, or start a new one in the shop.",
+            "这笔付款已经发起。请在原设备上完成支付，或返回商店重新发起。",
         ]
     } else if problem.is(Reason::Conflict) {
         &[
@@ -189,7 +209,9 @@ async fn take_back(request: HttpRequest, app: Data<AppState>) -> Response {
     }
     Ok(match shop {
         Some(link) => redirect(answer(StatusCode::OK), &link.back),
-        None => answer(StatusCode::OK).body(page::notice("Return to the shop to see your order.")),
+        None => answer(StatusCode::OK).body(page::notice(
+            "请返回商店查看订单 · Return to the shop to see your order.",
+        )),
     })
 }
 

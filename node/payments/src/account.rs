@@ -127,6 +127,9 @@ pub enum Failure {
     /// The provider is up, and asks for fewer requests.
     #[error("rate limited: {0}")]
     Limited(String),
+    /// The payment is open, and the provider gives no second page for it.
+    #[error("the payment must be finished on the device on which it began")]
+    BegunElsewhere,
     #[error("{0}")]
     Signature(#[from] Fault),
 }

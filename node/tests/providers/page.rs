@@ -53,35 +53,35 @@ fn the_page_tells_refusals_from_outages_and_rate_limits() {
 #[test]
 fn a_phone_gets_a_link_to_wechat_pay_instead_of_a_code() {
     let venue = Venue::open("wechatpay", 1);
-    for (agent, is_phone) in [
-        ("Mozilla/5.0 (iPhone) Mobile/15E148", true),
+    let (phone, computer) = (
+        "Mozilla/5.0 (iPhone) Mobile/15E148",
+        "Mozilla/5.0 (X11; Linux x86_64)",
+    );
+    let payments = venue.start_payments(2);
+    for (payment, agent, expected) in [
         (
-            "Mozilla/5.0 (iPhone) Mobile/15E148 MicroMessenger/8.0",
-            false,
+            0,
+            "Mozilla/5.0 (iPhone) MicroMessenger/8.0",
+            "in your browser",
         ),
-        ("Mozilla/5.0 (X11; Linux x86_64)", false),
+        (0, phone, "redirect_url="),
+        (0, computer, "already open"),
+        (0, phone, "redirect_url="),
+        (1, computer, "1 × Concert"),
     ] {
-        let headers = Reply::text(0, "")
-            .header("user-agent", agent)
-            .header("x-forwarded-for", "203.0.113.9, 10.0.0.1");
-        let page = venue.visit(&venue.start_payments(1)[0], &headers.message);
-        let expected = if is_phone {
-            "redirect_url="
-        } else {
-            "1 × Concert"
-        };
+        let headers = Reply::text(0, "").header("user-agent", agent).header(
+            "x-forwarded-for",
+            "unknown, 192.168.1.4, 203.0.113.9, 10.0.0.1",
+        );
+        let page = venue.visit(&payments[payment], &headers.message);
         assert!(text(&page).contains(expected), "{agent}: {}", text(&page));
-        let request = venue
-            .stage
-            .server
-            .books()
-            .trades
-            .last()
-            .unwrap()
-            .request
-            .clone();
-        assert_eq!(request.contains("203.0.113.9"), is_phone, "{request}");
     }
+    assert_eq!(venue.reload(&payments[0]).state(), PaymentState::Awaiting);
+    assert!(
+        venue.stage.server.books().trades[0]
+            .request
+            .contains("203.0.113.9")
+    );
 }
 
 #[test]

@@ -160,6 +160,18 @@ impl Real {
         self.settings.kind() == "wechatpay"
     }
 
+    /// Returns whether phones get a page that opens the provider's app.
+    pub fn has_mobile_page(&self) -> bool {
+        matches!(
+            self.settings,
+            AccountConfig::Wechatpay { h5: true, .. }
+                | AccountConfig::Alipay {
+                    mobile_web: true,
+                    ..
+                }
+        )
+    }
+
     /// Closes a payment while its buyer waits.
     pub async fn close_for_buyer(&self, terms: Terms) -> Result<Standing, Failure> {
         self.urgently(move |account| account.close(&terms)).await

@@ -72,7 +72,22 @@ impl Account for Wechatpay {
         if matches!(code(&answer).as_str(), "ORDERPAID" | "ORDERCLOSED") {
             return Ok(Begun::Ended);
         }
-        let made = self.read(answer)?;
+        let made = match self.read(answer) {
+            // An order keeps the product and the details of its first request, and may be open in the buyer's app.
+            Err(why @ Failure::Refused(_)) => {
+                let found = self.get(&format!(
+                    "{TRADES}/{}?mchid={}",
+                    terms.short_id()?,
+                    self.merchant_id
+                ))?;
+                if code(&found) == "ORDERNOTEXIST" {
+                    return Err(why);
+                }
+                self.read(found)?;
+                return Err(Failure::BegunElsewhere);
+            }
+            made => made?,
+        };
         let code = made["code_url"]
             .as_str()
             .ok_or_else(|| missing("code_url"))?;
