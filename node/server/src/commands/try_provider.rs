@@ -298,7 +298,7 @@ impl Trial {
         while !receiver.has_accepted(payment)? {
             if Instant::now() >= until {
                 let why = format!(
-                    "no webhook arrived for the payment. Check that the provider sends its events to {}/news, and \
+                    "no webhook arrived for the payment. Check that the provider sends its events to {}/webhook, and \
                      that they reach the address given with --listen or --node",
                     self.real.base()
                 );

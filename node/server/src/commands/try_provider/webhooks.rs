@@ -62,7 +62,7 @@ impl Receiver {
     }
 
     fn listen(socket: TcpListener, provider: &str, real: &Arc<Real>) -> anyhow::Result<Self> {
-        let path = format!("/payments/{provider}/news");
+        let [path, alias] = ["webhook", "news"].map(|name| format!("/payments/{provider}/{name}"));
         println!(
             "Listening for webhooks at http://{}{path}",
             socket.local_addr()?
@@ -76,6 +76,7 @@ impl Receiver {
             App::new()
                 .app_data(shared.clone())
                 .route(&path, web::post().to(receive))
+                .route(&alias, web::post().to(receive))
         };
         tokio::spawn(
             HttpServer::new(app)
