@@ -139,14 +139,20 @@ fn benchmark_refunds_of_cancelled_events() {
     for nodes in [1, 3] {
         let venue = &Venue::open("stripe", nodes);
         let (server, api) = (&venue.stage.server, venue.local.api());
-        for payment in venue.start_payments(ORDERS) {
+        let buy = |payment: &Payment| {
             assert!(
                 venue
                     .stage
-                    .pay(&browser::next(&venue.visit(&payment, &Message::default())).unwrap())
+                    .pay(&browser::next(&venue.visit(payment, &Message::default())).unwrap())
             );
             assert_eq!(venue.deliver(&venue.stage.news()), 200);
-        }
+        };
+        let payments = venue.start_payments(ORDERS);
+        scope(|threads| {
+            for part in payments.chunks(50) {
+                threads.spawn(move || part.iter().for_each(buy));
+            }
+        });
         server.limits.switch_on();
         let start = Instant::now();
         for event in &venue.events {

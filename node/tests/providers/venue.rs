@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use cluster::components::{Net, WallClock};
+use futures::StreamExt as _;
 use onsale::config::Config;
 use payments::account::wire::Message;
 use proto::channel::v1::Payment;
@@ -89,35 +90,38 @@ impl Venue {
         self.stage.runtime.block_on(async {
             let payments = Payments::new(&net, &nodes, &bearer).unwrap();
             let sales = Client::unary(&net, &nodes, bearer).unwrap();
-            let mut started = Vec::new();
-            for &event in self.events.iter().cycle().take(buyers) {
-                let [hold, order] = [(); 2].map(|()| {
-                    let mut keys = self.keys.lock().unwrap();
-                    keys.tick(tokio::time::Instant::now());
-                    keys.make()
-                });
-                let lines = vec![Line::General {
-                    section: 0,
-                    quantity: 1,
-                }];
-                let place = Call::PlaceHold {
-                    pass: String::new(),
-                    hold,
-                    buyer: hold,
-                    ttl_s: 0,
-                    lines,
-                };
-                let held = sales.call(event, hold, place, PATIENCE).await;
-                assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
-                started.push(
+            let (payments, sales) = (&payments, &sales);
+            let started = self
+                .events
+                .iter()
+                .cycle()
+                .take(buyers)
+                .map(|&event| async move {
+                    let [hold, order] = [(); 2].map(|()| {
+                        let mut keys = self.keys.lock().unwrap();
+                        keys.tick(tokio::time::Instant::now());
+                        keys.make()
+                    });
+                    let lines = vec![Line::General {
+                        section: 0,
+                        quantity: 1,
+                    }];
+                    let place = Call::PlaceHold {
+                        pass: String::new(),
+                        hold,
+                        buyer: hold,
+                        ttl_s: 0,
+                        lines,
+                    };
+                    let held = sales.call(event, hold, place, PATIENCE).await;
+                    assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
                     payments
                         .start(event, &order, (&hold, &order))
                         .await
                         .unwrap()
-                        .unwrap(),
-                );
-            }
-            started
+                        .unwrap()
+                });
+            futures::stream::iter(started).buffered(25).collect().await
         })
     }
 

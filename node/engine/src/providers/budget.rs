@@ -127,6 +127,15 @@ impl Slowdown {
 }
 
 impl State {
+    fn cluster_rate(&mut self, name: &str, now: Instant) -> f64 {
+        let own = self.limit(name).rates.map(|rate| rate.at(now));
+        let peers = self.peers.iter().filter(|it| it.limit == name);
+        peers
+            .map(|it| f64::from(it.requests_per_1000_s) / 1_000.0)
+            .chain(own)
+            .sum()
+    }
+
     fn limit(&mut self, name: &str) -> &mut Limit {
         let fits = self.limits.len() < ENDPOINTS_MAX || self.limits.contains_key(name);
         self.limits
@@ -223,8 +232,10 @@ impl Budget {
         if status == 429 {
             state.counts.rate_limited += 1;
             state.limit(endpoint).slowdown.deepen(now);
-            // The response need not say which limit was reached.
-            state.limit(TOTAL).slowdown.deepen(now);
+            // The response need not say which limit was reached. A busy endpoint explains it, and then others keep their pace.
+            if state.cluster_rate(endpoint, now) < SATURATED * self.per_endpoint {
+                state.limit(TOTAL).slowdown.deepen(now);
+            }
             if priority == Priority::Buyer && endpoint != CERTIFICATES {
                 state.admission.deepen(now);
             }

@@ -120,6 +120,16 @@ fn retry_after_pauses_one_endpoint_for_a_minute_at_most() {
 }
 
 #[test]
+fn a_429_slows_other_endpoints_only_if_its_own_is_quiet() {
+    for (requests, factor) in [(30, 1.0), (3, SLOWDOWN)] {
+        let (budget, now) = (stripe(), Instant::now());
+        assert!((0..requests).all(|_| budget.spend("e", Buyer, now)));
+        budget.observe("e", Buyer, 429, "", now);
+        assert_eq!(budget.lock().limit(TOTAL).slowdown.factor(now), factor);
+    }
+}
+
+#[test]
 fn waiting_rooms_share_an_account_across_nodes() {
     let (nodes, now) = ([stripe(), stripe()], Instant::now());
     let rate =
