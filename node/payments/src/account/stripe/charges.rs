@@ -91,10 +91,14 @@ impl Stripe {
             self.list_refunds(&mut charge)?;
         }
         if found["disputed"] == true {
-            let list = self.get(&format!("/v1/disputes?charge={}", charge.id))?;
-            let mut all = Vec::from_iter(items(&list["data"]));
+            let mut all: Vec<Value> = Vec::new();
+            let path = format!("/v1/disputes?charge={}", charge.id);
+            self.list(&path, REFUND_PAGES_MAX, |listed| {
+                all.push(listed.clone());
+                Ok(())
+            })?;
             all.sort_by_key(|it| (it["created"].as_i64(), word(&it["id"]).to_owned()));
-            for listed in all {
+            for listed in &all {
                 // A sale follows one dispute. What a further one takes counts like a refund.
                 match dispute(listed)? {
                     first if charge.dispute.is_none() => charge.dispute = first,
