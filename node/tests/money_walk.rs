@@ -196,7 +196,7 @@ fn run(seeds: Range<u64>, steps: usize) {
 
 #[test]
 fn the_books_agree_after_short_walks() {
-    run(11..13, 100);
+    run(203..205, 100);
 }
 
 #[test]

@@ -150,7 +150,8 @@ fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
     assert!(shop.sale.is_disputed(order));
     lose_dispute(&mut shop, order, 200);
     assert!(shop.sale.tickets(order).is_err());
-    assert_eq!(shop.sale.payment(order).unwrap().charges[0].owed(), 800);
+    // The goodwill has not been paid yet either.
+    assert_eq!(shop.sale.payment(order).unwrap().charges[0].owed(), 19_800);
 }
 
 #[test]
