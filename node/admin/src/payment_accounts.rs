@@ -54,7 +54,7 @@ impl Admin {
             return Ok(false);
         }
         let Some(payment) = self.local_payment(id).await else {
-            if !may_collect
+            if (!may_collect || providers.is_ambiguous(provider, sale))
                 && map.sales.contains_key(&id.event)
                 && self.parts.place.sales.get(sale).is_none()
             {

@@ -196,6 +196,36 @@ fn account_serves_only_the_events_of_its_organiser() {
 }
 
 #[test]
+fn node_without_a_replica_does_not_count_a_merchant_twice() {
+    let (site, opera, _) = Site::start(4, LOOPBACK);
+    let stage = Stage::new("stripe");
+    site.done(&opera.key, PUT, form(&stage));
+    site.done(&opera.key, "PUT /v1/payment-accounts/again", form(&stage));
+    let payment = until("the account is offered", || {
+        site.start_payment(opera.event, "opera").ok()
+    });
+    site.pay(&stage, &payment);
+    let webhook = stage.news();
+    for account in ["opera", "again"] {
+        until("the three replicas accept the webhook", || {
+            let nodes = site.local.nodes();
+            let replies = nodes.iter().map(|node| {
+                let url = format!("http://{}/payments/{account}/webhook", node.http_address);
+                crate::providers::browser::send("POST", &url, &webhook).status
+            });
+            let mut statuses: Vec<_> = replies.collect();
+            statuses.sort_unstable();
+            (statuses == [200, 200, 200, 503]).then_some(())
+        });
+    }
+    let route = format!("GET /v1/events/{}/payment-accounts", opera.event);
+    assert_eq!(
+        site.done(&opera.key, &route, Null)["usage"],
+        json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
+    );
+}
+
+#[test]
 fn removed_account_stays_until_its_refunds_are_done() {
     let (site, opera, _) = Site::start(3, LOOPBACK);
     let stage = Stage::new("stripe");

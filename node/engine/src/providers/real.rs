@@ -60,6 +60,10 @@ impl Real {
         })
     }
 
+    pub(super) fn kind(&self) -> &'static str {
+        self.settings.kind()
+    }
+
     /// Returns the kind of the account, if it takes this currency.
     pub fn kind_for(&self, currency: &str) -> Option<&'static str> {
         self.settings

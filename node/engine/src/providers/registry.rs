@@ -209,6 +209,24 @@ impl Providers {
         }
     }
 
+    /// Returns whether an event may know one merchant under two names, each of which gets every webhook.
+    pub fn is_ambiguous(&self, provider: &Provider, sale: SaleId) -> bool {
+        let map = self.map();
+        let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
+        let kind = match map.payment_accounts.get(provider.name.as_str()) {
+            Some(account) => Some(account.kind.as_str()),
+            None => provider.real().map(|real| real.kind()),
+        };
+        let stored = map
+            .payment_accounts_of(organiser)
+            .filter(|it| Some(it.kind.as_str()) == kind)
+            .count();
+        let is_configured = self.configured.iter().any(|(other, _)| {
+            other.real().map(|real| real.kind()) == kind && self.may_collect(other, sale)
+        });
+        stored + usize::from(is_configured) > 1
+    }
+
     /// Returns the connected account that a webhook to a Stripe platform concerns. That account verifies the webhook.
     pub fn connected_account(&self, platform: &str, webhook: &Message) -> Option<String> {
         let map = self.map();
