@@ -33,6 +33,9 @@ const SATURATED: f64 = 0.7;
 /// Unused allowance is kept for this long.
 const BURST: Duration = Duration::from_millis(200);
 
+/// Background work reserves no further ahead, so that a burst of buyers slows it only while the burst lasts.
+const HORIZON: Duration = Duration::from_secs(1);
+
 /// A 429 multiplies the rate by this, at most once a second. The rate then regains `RECOVERY` of the limit a second.
 const SLOWDOWN: f64 = 0.8;
 const RECOVERY: f64 = 0.02;
@@ -166,6 +169,14 @@ impl Budget {
 
     pub fn is_limited(&self) -> bool {
         self.per_endpoint.is_finite()
+    }
+
+    /// Returns when to ask again, if it is too early to reserve a request.
+    pub fn backlog(&self, endpoint: &str, priority: Priority, now: Instant) -> Option<Instant> {
+        let mut state = self.lock();
+        let [total, own] = [TOTAL, endpoint].map(|name| state.limit(name).next[priority as usize]);
+        let at = total.max(own)?.checked_sub(HORIZON)?;
+        (priority != Priority::Buyer && at > now).then_some(at)
     }
 
     /// Reserves one request, and returns when it may be sent.

@@ -128,6 +128,11 @@ impl Wire for Https {
         let endpoint = budget::endpoint(request.method, &request.url);
         let mut pauses = RETRY_AFTER_MS.map(Duration::from_millis).into_iter();
         loop {
+            while let Some(at) = self.budget.backlog(&endpoint, priority, Instant::now())
+                && at < deadline
+            {
+                sleep(at - Instant::now());
+            }
             let turn = self
                 .budget
                 .reserve(&endpoint, priority, Instant::now(), deadline);

@@ -162,3 +162,20 @@ fn an_endpoint_has_no_ids_and_no_query() {
     let url = "http://127.0.0.1:1/v1/checkout/sessions/cs_test_a1B2/expire?sign=secret";
     assert_eq!(endpoint("POST", url), "POST */checkout/sessions/*/expire");
 }
+
+#[test]
+fn refunds_regain_their_pace_after_a_burst_of_buyers() {
+    let (budget, start) = (Budget::new(Some("stripe"), None), Instant::now());
+    for _ in 0..200 {
+        budget.spend("sessions", Priority::Buyer, start);
+    }
+    let (mut now, deadline) = (start, start + Duration::from_secs(4));
+    for _ in 0..32 {
+        now = budget
+            .backlog("refunds", Priority::Bulk, now)
+            .unwrap_or(now);
+        budget
+            .reserve("refunds", Priority::Bulk, now, deadline)
+            .unwrap();
+    }
+}
