@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 LOOPBACK = "127.0.0.1"
 TIMEOUT_S = 60
@@ -48,6 +48,20 @@ class Child:
         if status != 0:
             raise self.error(f"ended with status {status}")
         return self.stdout.read_text().strip()
+
+
+class Usage(NamedTuple):
+    cpu_s: float
+    resident_bytes: int
+    peak_bytes: int
+
+
+def usage(pid: int) -> Usage:
+    """Returns what a running process has used, without its children."""
+    status = dict(line.split(":", 1) for line in Path(f"/proc/{pid}/status").read_text().splitlines())
+    resident, peak = (int(status.get(key, "0").split()[0]) * 1024 for key in ("VmRSS", "VmHWM"))
+    # This is Linux's clock_getcpuclockid. The ticks in /proc are too coarse for an idle process.
+    return Usage(time.clock_gettime(~pid << 3 | 2), resident, peak)
 
 
 @contextmanager
