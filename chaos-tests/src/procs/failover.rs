@@ -54,7 +54,6 @@ pub fn play(
     report: &mut Report,
 ) -> Result<Ending, Trouble> {
     let plan = Plan {
-        fast: true,
         sale_groups: 8,
         ..plan
     };
