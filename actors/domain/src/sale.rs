@@ -59,10 +59,11 @@ use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::audit_log::Record;
 use crate::change::{Change, Fact, SeatState};
 use crate::idempotency::Idempotency;
-use crate::ids::Revision;
+use crate::ids::{Revision, SeatRef};
 use crate::orders::Orders;
 use crate::outcome::SeatRun;
 use crate::pieces::Pieces;
+use crate::price::Spot;
 use crate::rejection::Phase;
 use crate::rules::SaleRules;
 use crate::season::Seasons;
@@ -101,6 +102,8 @@ pub struct Sale {
     pub(crate) audit_log: Pieces<Record>,
     /// See `is_changing`.
     pub(crate) changing: bool,
+    /// Reused by `price_of`; not part of the state.
+    pub(crate) pricing_buffers: (Vec<SeatRef>, Vec<Spot>),
 }
 
 impl Sale {
@@ -128,6 +131,7 @@ impl Sale {
             note: String::new(),
             audit_log: Pieces::default(),
             changing: false,
+            pricing_buffers: Default::default(),
         })
     }
 

@@ -178,7 +178,8 @@ impl Sale {
             }
             self.seating
                 .check_limits(old.partner, old.buyer, old.channel, weight)?;
-            let price = self.price_instead_of(old_price, request, ask, |_| heads, trip)?;
+            let price =
+                self.price_instead_of(old_price, request, ask, |_, places| *places = heads, trip)?;
             let priced = self.orders.prices().zip(price);
             priced
                 .map(|(prices, price)| {

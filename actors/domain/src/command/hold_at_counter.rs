@@ -208,7 +208,7 @@ impl Sale {
             }
             // Complimentary tickets lock no price.
             let earlier = earlier.filter(|price| price.total > 0);
-            self.price_instead_of(earlier, request, ask, |_| heads, trip)
+            self.price_instead_of(earlier, request, ask, |_, places| *places = heads, trip)
         });
         match priced {
             Ok(price) => Ok((terms, (picked, price))),

@@ -27,7 +27,7 @@ impl Sale {
         } = composed;
         let within =
             (self.seating).check_limits(request.partner, ask.buyer, request.channel, weight);
-        match within.and_then(|()| self.price_of(request, ask, |_| heads, trip)) {
+        match within.and_then(|()| self.price_of(request, ask, |_, places| *places = heads, trip)) {
             Ok(price) => Ok(self.hold_picked(request, ask, terms, (picked, price), changes)),
             Err(rejection) => {
                 self.seating.give_up(picked);

@@ -52,7 +52,9 @@ impl Sale {
         }
         let terms = self.check_place_hold(request, ask)?;
         let picked = self.seating.pick(ask, &self.closed(ask))?;
-        let heads = |seating: &Seating| seating.places(ask, &picked);
+        let heads = |seating: &Seating, places: &mut Vec<SeatRef>| {
+            seating.push_places(ask, &picked, places)
+        };
         let price = match self.price_of(request, ask, heads, None) {
             Ok(price) => price,
             Err(rejection) => {
@@ -126,13 +128,14 @@ impl Sale {
         Closed(prices.closed(ask.wishes.unwrap_or(&plain), &counts))
     }
 
-    /// Works out what tickets cost; `None`: the sale has no price list. `heads` are in the sequence of the request.
+    /// Works out what tickets cost; `None`: the sale has no price list. `heads` fills an empty list with their
+    /// places, in the sequence of the request.
     #[inline]
     pub(super) fn price_of(
         &mut self,
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
-        heads: impl FnOnce(&Seating) -> Vec<SeatRef>,
+        heads: impl FnOnce(&Seating, &mut Vec<SeatRef>),
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
         self.price_instead_of(None, request, ask, heads, trip)
@@ -145,7 +148,7 @@ impl Sale {
         earlier: Option<&crate::price::Price>,
         request: &Request<'_>,
         ask: &PlaceHold<'_>,
-        heads: impl FnOnce(&Seating) -> Vec<SeatRef>,
+        heads: impl FnOnce(&Seating, &mut Vec<SeatRef>),
         trip: Option<Trip>,
     ) -> Result<Option<NewPrice>, Rejection> {
         if self.orders.prices().is_none() {
@@ -157,18 +160,20 @@ impl Sale {
                 false => Ok(None),
             };
         }
-        let places = heads(&self.seating);
+        let (mut places, mut spots) = core::mem::take(&mut self.pricing_buffers);
+        places.clear();
+        heads(&self.seating, &mut places);
         if places.len() > TICKETS_MAX {
             return Err(Rejection::TooManySeats {
                 asked: places.len() as u32,
                 max: TICKETS_MAX as u32,
             });
         }
-        let spots = places.iter().map(|place| Spot {
+        spots.clear();
+        spots.extend(places.iter().map(|place| Spot {
             category: self.category(*place),
             section: Some(place.section),
-        });
-        let spots: Vec<Spot> = spots.collect();
+        }));
         let fares = self.fares(&spots, trip);
         let plain = PurchaseOptions::default();
         let wishes = ask.wishes.unwrap_or(&plain);
@@ -196,6 +201,7 @@ impl Sale {
             sequence.sort_by_key(|at| places.get(usize::from(*at)));
             price.arrange(&sequence);
         }
+        self.pricing_buffers = (places, spots);
         Ok(Some(price))
     }
 

@@ -72,17 +72,23 @@ pub(crate) struct Wanted<'a> {
 
 /// A price that was worked out for a hold, for the change that may follow.
 #[must_use]
-pub(crate) struct NewPrice(Price);
+pub(crate) struct NewPrice(Arc<Price>);
 
 impl NewPrice {
+    fn new(price: Price) -> NewPrice {
+        NewPrice(Arc::new(price))
+    }
+
     /// See `Price::arrange`.
     pub(crate) fn arrange(&mut self, places: &[u16]) {
-        self.0.arrange(places);
+        Arc::make_mut(&mut self.0).arrange(places);
     }
 
     /// Drops what log level 2 cannot store.
     pub(crate) fn forget_codes(&mut self) {
-        self.0.codes = EnteredCodes::default();
+        if !self.0.codes.is_empty() {
+            Arc::make_mut(&mut self.0).codes = EnteredCodes::default();
+        }
     }
 
     pub(crate) fn total(&self) -> i64 {
@@ -349,10 +355,11 @@ impl Prices {
         };
         let (version, list) = (self.version(), &present.known.list);
         let priced = self.cache.price((version, list), &basket, || {
-            list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {})
+            let price = list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {})?;
+            Ok(Price { version, ..price })
         });
         self.stock = stock;
-        let price = Price { version, ..priced? };
+        let price = priced?;
         match wanted.wishes.total_max {
             Some(most) if price.total > most => Err(Rejection::PriceAboveMaximum {
                 total: u64::try_from(price.total).unwrap_or(0),
@@ -378,7 +385,7 @@ impl Prices {
         let mut kinds = Vec::from_iter(heads.iter().zip(list.kinds(options, heads.len())?));
         kinds.sort_by_key(|(head, _)| **head);
         let tickets = kinds.into_iter().map(|(_, kind)| Paid::new(kind, 0));
-        Ok(NewPrice(list.price_plainly(
+        Ok(NewPrice::new(list.price_plainly(
             self.version(),
             now_ms,
             tickets.collect(),
@@ -387,14 +394,17 @@ impl Prices {
 
     /// Keeps the price with its hold, and reserves what it has of the rules.
     pub(crate) fn keep(&mut self, NewPrice(mut price): NewPrice, hold: HoldId, buyer: Buyer) {
-        self.settle_codes(&mut price, None);
+        if !price.codes.is_empty() {
+            self.settle_codes(Arc::make_mut(&mut price), None);
+        }
         self.count(&price, Some(buyer), true);
-        let shared = self.recent.find(|known| **known == price).cloned();
-        let price = shared.unwrap_or_else(|| {
-            let price = Arc::new(price);
-            self.recent.add(Arc::clone(&price));
-            price
-        });
+        // A price from the cache is shared already.
+        if Arc::strong_count(&price) == 1 {
+            match self.recent.find(|known| *known == price) {
+                Some(known) => price = Arc::clone(known),
+                None => self.recent.add(Arc::clone(&price)),
+            }
+        }
         self.of_holds.insert(hold.0, price);
     }
 
@@ -439,7 +449,7 @@ impl Prices {
             Some(rest) if rest.total > price.total => Err(Rejection::PriceAboveMaximum {
                 total: u64::try_from(rest.total).unwrap_or(0),
             }),
-            rest => Ok(rest.map(NewPrice)),
+            rest => Ok(rest.map(NewPrice::new)),
         }
     }
 

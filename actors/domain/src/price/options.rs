@@ -22,9 +22,13 @@ impl Word {
     }
 
     pub fn as_str(&self) -> &str {
-        let bytes = self.bytes.get(..usize::from(self.len));
         // Made of a text, so it is one.
-        core::str::from_utf8(bytes.unwrap_or_default()).unwrap_or_default()
+        core::str::from_utf8(self.as_bytes()).unwrap_or_default()
+    }
+
+    #[inline]
+    fn as_bytes(&self) -> &[u8] {
+        self.bytes.get(..usize::from(self.len)).unwrap_or_default()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -32,7 +36,7 @@ impl Word {
     }
 
     pub fn is(&self, text: &str) -> bool {
-        self.as_str().eq_ignore_ascii_case(text)
+        self.as_bytes().eq_ignore_ascii_case(text.as_bytes())
     }
 }
 
@@ -47,8 +51,9 @@ impl Default for Word {
 }
 
 impl PartialEq for Word {
+    #[inline]
     fn eq(&self, other: &Word) -> bool {
-        self.is(other.as_str())
+        self.as_bytes().eq_ignore_ascii_case(other.as_bytes())
     }
 }
 

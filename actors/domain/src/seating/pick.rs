@@ -177,29 +177,43 @@ impl Seating {
     }
 
     /// Returns the picked places in the sequence in which they were asked for. Standing places have seat 0.
-    pub(crate) fn places(&self, ask: &PlaceHold<'_>, _: &Picked) -> Vec<SeatRef> {
-        let mut chosen = ask.seats.iter().copied();
-        let mut picked = self.scratch.picked.iter().flat_map(|run| {
-            let is_general = self.seats.general(run.section).is_some();
-            (0..u32::from(run.count)).map(move |at| SeatRef {
-                section: run.section,
-                seat: run.first.saturating_add(if is_general { 0 } else { at }),
-            })
-        });
+    pub(crate) fn places(&self, ask: &PlaceHold<'_>, picked: &Picked) -> Vec<SeatRef> {
         let mut places = Vec::new();
+        self.push_places(ask, picked, &mut places);
+        places
+    }
+
+    /// Appends what `places` returns.
+    pub(crate) fn push_places(&self, ask: &PlaceHold<'_>, _: &Picked, places: &mut Vec<SeatRef>) {
+        let mut chosen = ask.seats.iter().copied();
+        let mut at = places.len();
+        for run in &self.scratch.picked {
+            let is_general = self.seats.general(run.section).is_some();
+            places.extend((0..u32::from(run.count)).map(|offset| {
+                SeatRef {
+                    section: run.section,
+                    seat: run
+                        .first
+                        .saturating_add(if is_general { 0 } else { offset }),
+                }
+            }));
+        }
         for line in ask.lines {
-            match line {
+            let count = match line {
                 HoldLine::Seats { count } => {
                     // Picked in the sequence of seats, but asked for in another.
-                    picked.by_ref().take(usize::from(*count)).for_each(drop);
-                    places.extend(chosen.by_ref().take(usize::from(*count)));
+                    let of_line = places.iter_mut().skip(at).take(usize::from(*count));
+                    of_line
+                        .zip(&mut chosen)
+                        .for_each(|(place, seat)| *place = seat);
+                    count
                 }
                 HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => {
-                    places.extend(picked.by_ref().take(usize::from(*quantity)));
+                    quantity
                 }
-            }
+            };
+            at = at.saturating_add(usize::from(*count));
         }
-        places
     }
 
     /// Returns the price category of a seat; `None` of a standing place, whose section has one.

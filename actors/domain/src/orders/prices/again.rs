@@ -1,7 +1,5 @@
 //! The price of a hold that had ended, for an order whose money came late.
 
-use std::sync::Arc;
-
 use super::given::amount;
 use super::{NewPrice, Prices};
 use crate::bugs::{Bug, planted};
@@ -34,7 +32,7 @@ impl Prices {
             .codes
             .enter_again(&self.list(price.version)?.list, &price.codes)?;
         is_left.then(|| {
-            NewPrice(Price {
+            NewPrice::new(Price {
                 codes,
                 ..price.clone()
             })
@@ -44,7 +42,7 @@ impl Prices {
     /// As `keep`, for a hold that had ended.
     pub(crate) fn keep_again(&mut self, price: NewPrice, hold: HoldId, buyer: Buyer) {
         match planted(Bug::LateOrderUncounted) {
-            true => self.of_holds.insert(hold.0, Arc::new(price.0)),
+            true => self.of_holds.insert(hold.0, price.0),
             false => self.keep(price, hold, buyer),
         }
     }

@@ -1,5 +1,7 @@
 //! Prices each distinct basket of a batch once. In a rush, most buyers ask for one of a few baskets.
 
+use std::sync::Arc;
+
 use crate::ids::ChannelId;
 use crate::price::{Basket, Kind, List, Price, PurchaseOptions, Spot, Stock, Unpriced};
 use crate::recent::Recent;
@@ -24,7 +26,7 @@ struct Entry {
     fares: Vec<u16>,
     add_ons: Vec<Spot>,
     stock: Vec<Stock>,
-    price: Price,
+    price: Arc<Price>,
 }
 
 /// Drops the sales counts that cannot affect an order of this size, so that successive orders compare equal.
@@ -47,7 +49,7 @@ impl PriceCache {
         (version, list): (u32, &List),
         basket: &Basket<'_>,
         calculate: impl FnOnce() -> Result<Price, Unpriced>,
-    ) -> Result<Price, Unpriced> {
+    ) -> Result<Arc<Price>, Unpriced> {
         // Without `..`, a new input does not compile until it is part of the key.
         let Basket {
             now_ms,
@@ -61,7 +63,7 @@ impl PriceCache {
         // A quiet sale has one hold in a batch. A promo code's remaining uses are not in the key.
         let is_first = core::mem::replace(&mut self.last_ms, now_ms) != now_ms;
         if is_first || !wishes.codes.is_empty() || spots.len() > TICKETS_MAX {
-            return calculate();
+            return calculate().map(Arc::new);
         }
         let known = self.entries.find(|entry| {
             (entry.now_ms, entry.version, entry.channel) == (now_ms, version, channel)
@@ -72,10 +74,10 @@ impl PriceCache {
                 && entry.stock.iter().copied().eq(relevant(list, basket))
         });
         if let Some(known) = known {
-            debug_assert_eq!(calculate().ok().as_ref(), Some(&known.price));
-            return Ok(known.price.clone());
+            debug_assert_eq!(calculate().ok().as_ref(), Some(&*known.price));
+            return Ok(Arc::clone(&known.price));
         }
-        let price = calculate()?;
+        let price = Arc::new(calculate()?);
         self.entries.add(Entry {
             version,
             now_ms,
@@ -85,7 +87,7 @@ impl PriceCache {
             fares: fares.to_vec(),
             add_ons: add_ons.to_vec(),
             stock: relevant(list, basket).collect(),
-            price: price.clone(),
+            price: Arc::clone(&price),
         });
         Ok(price)
     }

@@ -45,7 +45,7 @@ impl Prices {
                         .any(|it| it.id == known.id && it.is_on_sale(wanted.now_ms))
             })
         };
-        Ok(NewPrice(match (locked, self.quote(wanted, |_| {})) {
+        Ok(NewPrice::new(match (locked, self.quote(wanted, |_| {})) {
             (Ok(locked), Ok(now)) if locked.total <= now.total => Price { version, ..locked },
             (Ok(locked), Err(Unpriced::NotNow { .. })) if adds_only_types_on_sale(&locked) => {
                 Price { version, ..locked }
@@ -61,18 +61,19 @@ impl Prices {
     }
 
     pub(crate) fn copy_of_hold(&self, hold: HoldId) -> Option<NewPrice> {
-        Some(NewPrice(Price::clone(self.of_hold(hold)?)))
+        Some(NewPrice(Arc::clone(self.of_hold(hold)?)))
     }
 
     /// Adds or removes the fees for delivery by post, and checks the buyer's maximum.
     pub(crate) fn check_delivery(
         &self,
-        NewPrice(mut price): NewPrice,
+        NewPrice(price): NewPrice,
         channel: ChannelId,
         by_post: bool,
         wishes: Option<&PurchaseOptions>,
     ) -> Result<NewPrice, Rejection> {
         let known = self.list(price.version).ok_or(Rejection::NoPrices)?;
+        let mut price = Arc::unwrap_or_clone(price);
         price.set_by_post(by_post);
         known.list.add_up(&mut price, channel);
         if wishes
@@ -82,13 +83,13 @@ impl Prices {
             let total = price.total.unsigned_abs();
             return Err(Rejection::PriceAboveMaximum { total });
         }
-        Ok(NewPrice(price))
+        Ok(NewPrice::new(price))
     }
 
     /// Replaces a hold's price with one that has the same discounts and promo codes.
     pub(crate) fn set_delivery(&mut self, hold: HoldId, NewPrice(price): NewPrice) {
         if let Some(known) = self.of_holds.get_mut(hold.0) {
-            *known = Arc::new(price);
+            *known = price;
         }
     }
 }

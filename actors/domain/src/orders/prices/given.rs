@@ -177,13 +177,15 @@ impl Prices {
         let Some(Version { known, given, .. }) = self.versions.get(at) else {
             return;
         };
-        let nothing = Given::default();
-        let mut had = had.chunk_by(|a, b| a.rule == b.rule).peekable();
+        let mut rest = had;
         for ((rule, limits), place) in (0_u8..).zip(&known.list.limits).zip(given) {
-            let is_of_rule = |of_rule: &&[Off]| of_rule.iter().any(|off| off.rule == rule);
-            let had = had.next_if(is_of_rule).unwrap_or_default();
+            let (had, later) =
+                rest.split_at(rest.iter().take_while(|off| off.rule == rule).count());
+            rest = later;
             let had_amount = amount(had);
-            let given = self.given.get(usize::from(*place)).unwrap_or(&nothing);
+            let Some(given) = self.given.get(usize::from(*place)) else {
+                return;
+            };
             let orders = given.orders.saturating_sub(u32::from(!had.is_empty()));
             let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
             let spent = given.amount.saturating_sub(had_amount);
@@ -214,7 +216,9 @@ impl Prices {
 
     /// Counts what a price has of each rule, or takes it back.
     pub(super) fn count(&mut self, price: &Price, buyer: Option<Buyer>, takes: bool) {
-        self.codes.count(&price.codes, takes);
+        if !price.codes.is_empty() {
+            self.codes.count(&price.codes, takes);
+        }
         let at = (price.version as usize).wrapping_sub(1);
         let Some(version) = self.versions.get(at) else {
             return;

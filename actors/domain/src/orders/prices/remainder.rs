@@ -137,6 +137,6 @@ impl Prices {
 
     /// Keeps a price that needs no check, because it has no discounts or only inherited ones.
     pub(crate) fn keep_plain(&mut self, price: Price, hold: HoldId, buyer: Buyer) {
-        self.keep(NewPrice(price), hold, buyer);
+        self.keep(NewPrice::new(price), hold, buyer);
     }
 }
