@@ -106,8 +106,8 @@ stored!(Posting: at_ms cause order legs);
 pub struct Ledger {
     providers: Vec<Word>,
     postings: Pieces<Posting>,
-    /// Derived from the postings.
-    balances: BTreeMap<(Currency, Account), i64>,
+    /// Derived from the postings, and keyed by `Leg::rank`.
+    balances: BTreeMap<u64, Leg>,
     /// Empty between commands.
     drafted: Vec<Leg>,
 }
@@ -127,6 +127,31 @@ impl Account {
             | Account::Unmatched { provider } => Some(provider),
             _ => None,
         }
+    }
+}
+
+impl Leg {
+    /// Returns a number that compares as `(currency, account)` does, but in one instruction.
+    #[inline]
+    fn rank(&self) -> u64 {
+        let (kind, number) = match self.account {
+            Account::Provider { provider } => (0, provider),
+            Account::Bank => (1, 0),
+            Account::Disputed { provider } => (2, provider),
+            Account::Organiser => (3, 0),
+            Account::Partner { partner } => (4, partner.0),
+            Account::Tax { rate_ppm } => (5, rate_ppm),
+            Account::Vouchers => (6, 0),
+            Account::RefundsDue { provider } => (7, provider),
+            Account::Unmatched { provider } => (8, provider),
+            Account::ResaleProfit => (9, 0),
+            Account::FeeIncome => (10, 0),
+            Account::ProviderCost => (11, 0),
+            Account::PromotionCost => (12, 0),
+            Account::Seasons => (13, 0),
+        };
+        let [a, b, c] = self.currency;
+        u64::from(u32::from_be_bytes([a, b, c, kind])) << 32 | u64::from(number)
     }
 }
 
@@ -188,12 +213,10 @@ impl Ledger {
 
     /// Returns the balances that are not zero.
     pub fn balances(&self) -> impl Iterator<Item = Leg> {
-        let balances = self.balances.iter().filter(|(_, amount)| **amount != 0);
-        balances.map(|(&(currency, account), &amount)| Leg {
-            account,
-            currency,
-            amount,
-        })
+        self.balances
+            .values()
+            .copied()
+            .filter(|leg| leg.amount != 0)
     }
 
     /// Returns by how many minor units the balances miss zero.
@@ -287,14 +310,35 @@ impl Ledger {
 
     /// Posts the draft and returns its number; `None`: no money has moved.
     pub(crate) fn post(&mut self, at_ms: u64, cause: Cause, order: OrderId) -> Option<u32> {
+        let legs = self.take_draft();
+        self.post_legs(at_ms, cause, order, legs)
+    }
+
+    pub(crate) fn has_draft(&self) -> bool {
+        !self.drafted.is_empty()
+    }
+
+    /// Empties the draft, and returns its legs as a posting has them.
+    fn take_draft(&mut self) -> Vec<Leg> {
         self.drafted.retain(|leg| leg.amount != 0);
-        if self.drafted.is_empty() {
-            return None;
-        }
-        self.drafted
-            .sort_unstable_by_key(|leg| (leg.currency, leg.account));
+        self.drafted.sort_unstable_by_key(Leg::rank);
         let legs = self.drafted.clone();
         self.drafted.clear();
+        legs
+    }
+
+    /// Works like `post` for legs that `take_draft` has returned.
+    #[inline]
+    pub(crate) fn post_legs(
+        &mut self,
+        at_ms: u64,
+        cause: Cause,
+        order: OrderId,
+        legs: Vec<Leg>,
+    ) -> Option<u32> {
+        if legs.is_empty() {
+            return None;
+        }
         let number = self.postings.len() as u32;
         self.keep(Posting {
             at_ms,
@@ -305,14 +349,44 @@ impl Ledger {
         Some(number)
     }
 
+    #[inline]
     fn keep(&mut self, posting: Posting) {
         for leg in &posting.legs {
-            let balance = self
-                .balances
-                .entry((leg.currency, leg.account))
-                .or_default();
-            *balance = balance.wrapping_add(leg.amount);
+            if let Some(balance) = self.balances.get_mut(&leg.rank()) {
+                balance.amount = balance.amount.wrapping_add(leg.amount);
+            } else {
+                self.balances.insert(leg.rank(), *leg);
+            }
         }
         self.postings.push(posting);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::Stored;
+
+    #[test]
+    fn ranks_compare_as_currencies_and_accounts_do() {
+        let mut legs: Vec<Leg> = Vec::new();
+        for kind in 0..=u8::MAX {
+            for number in [0, 1, 256, u32::MAX] {
+                if let Some(account) = Account::take(&mut (kind, number).to_bytes().as_slice()) {
+                    legs.extend([*b"EUR", *b"CNY", *b"CHF"].map(|currency| Leg {
+                        account,
+                        currency,
+                        amount: 0,
+                    }));
+                }
+            }
+        }
+        assert!(!legs.is_empty());
+        for a in &legs {
+            for b in &legs {
+                let expected = (a.currency, a.account).cmp(&(b.currency, b.account));
+                assert_eq!(a.rank().cmp(&b.rank()), expected, "{a:?} and {b:?}");
+            }
+        }
     }
 }

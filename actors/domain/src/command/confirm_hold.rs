@@ -37,13 +37,13 @@ impl Sale {
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> Done {
-        let partner = held.hold().partner;
+        let (partner, channel) = (held.hold().partner, held.hold().channel);
         let seats = self.place_order(held, (order, new), payment, changes);
         // A schedule alone gives nothing to post and nobody to notify.
         if self.is_served
             && (self.orders.prices().is_some() || self.desk().has_chosen_destinations())
         {
-            self.post_sale(order, partner);
+            self.post_sale(order, partner, channel);
         }
         self.done(0, seats)
     }

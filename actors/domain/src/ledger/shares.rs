@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Account, Currency, Ledger, Posted, sum};
+use super::{Account, Currency, Ledger, Leg, Posted, sum};
 use crate::ids::{ChannelId, PartnerId};
 use crate::policy::Policy;
 use crate::price::{List, Price, WHOLE_PPM, part_of};
@@ -200,6 +200,14 @@ impl Shares {
             .draft(ledger, (Account::FeeIncome, currency), self.fees.whole, -1);
     }
 
+    /// Returns the legs of a sale whose money the partner has collected.
+    pub(crate) fn collected_by(&self, partner: PartnerId, currency: Currency) -> Vec<Leg> {
+        let mut ledger = Ledger::default();
+        self.credit(&mut ledger, currency);
+        ledger.draft(Account::Partner { partner }, currency, self.total());
+        ledger.take_draft()
+    }
+
     /// Drafts so much of the tickets and of the fees as given back, by everybody in proportion.
     pub(crate) fn debit(&self, ledger: &mut Ledger, currency: Currency, tickets: i64, fees: i64) {
         self.tickets
@@ -216,9 +224,12 @@ pub(crate) struct KnownShares {
     pub(crate) policy: Arc<Policy>,
     pub(crate) seller: (PartnerId, ChannelId),
     pub(crate) shares: Shares,
+    /// See `Shares::collected_by`.
+    pub(crate) collected: Vec<Leg>,
 }
 
 impl KnownShares {
+    #[inline]
     pub(crate) fn are_of(
         &self,
         price: &Price,

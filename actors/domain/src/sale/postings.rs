@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::after_sale::{Case, Fund, OutboxTopic, Source};
-use crate::ids::{OrderId, PartnerId};
-use crate::ledger::{Account, Cause, Currency, KnownShares, Parties, Shares};
+use crate::ids::{ChannelId, OrderId, PartnerId};
+use crate::ledger::{Account, Cause, Currency, KnownShares, Leg, Parties, Shares};
 use crate::order::OrderState;
 use crate::orders::{Money, Orders, Payment};
 use crate::price::Price;
@@ -144,11 +144,13 @@ impl Sale {
             known.shares.credit(&mut self.after_sale.ledger, currency);
             return Some(known.shares.total());
         }
+        let shares = self.shares_of(order);
         let known = KnownShares {
             price: Arc::clone(price),
             policy: Arc::clone(policy),
             seller,
-            shares: self.shares_of(order),
+            collected: shares.collected_by(bill.partner, currency),
+            shares,
         };
         known.shares.credit(&mut self.after_sale.ledger, currency);
         let total = known.shares.total();
@@ -156,15 +158,48 @@ impl Sale {
         Some(total)
     }
 
-    /// Posts a plain purchase. The money of a provider is in the draft already.
+    /// Posts the newest order, a plain purchase. The money of a provider is in the draft already.
     #[inline(never)]
-    pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId) {
-        let total = self.draft_earnings(order);
-        if self.payment(order).is_none() {
-            self.draft(Account::Partner { partner }, total);
+    pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId, channel: ChannelId) {
+        if let Some(legs) = self.known_legs(order, (partner, channel)) {
+            debug_assert_eq!(
+                legs,
+                self.shares_of(order).collected_by(partner, self.currency())
+            );
+            self.tell(order, OutboxTopic::Placed);
+            let ledger = &mut self.after_sale.ledger;
+            if let Some(number) = ledger.post_legs(self.now_ms, Cause::Sale, order, legs) {
+                self.after_sale
+                    .tell(self.now_ms, number, OutboxTopic::Posting);
+            }
+        } else {
+            let total = self.draft_earnings(order);
+            if self.payment(order).is_none() {
+                self.draft(Account::Partner { partner }, total);
+            }
+            self.post(Cause::Sale, order);
         }
-        self.post(Cause::Sale, order);
         self.await_group(order);
+    }
+
+    /// Returns the whole posting of the newest order, if its partner has the money and an equal order was sold before.
+    #[inline]
+    fn known_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Vec<Leg>> {
+        if self.after_sale.ledger.has_draft()
+            || self.payment(order).is_some()
+            || self.case(order).is_some()
+        {
+            return None;
+        }
+        let policy = self
+            .after_sale
+            .policy_at(self.seating.sold_len().checked_sub(1)? as u32);
+        let price = self.orders.prices()?.of_order(order)?;
+        let known = &self.after_sale.known_shares;
+        let legs = &known
+            .find(|known| known.are_of(price, policy, seller))?
+            .collected;
+        (legs.first()?.currency == self.currency()).then(|| legs.clone())
     }
 
     pub(crate) fn draft(&mut self, account: Account, amount: i64) {
