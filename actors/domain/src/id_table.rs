@@ -22,6 +22,13 @@ pub(crate) struct IdTable<V> {
     vacant: Vec<u32>,
 }
 
+/// Returns the record in a place, if it has this id.
+#[inline]
+fn record<V>(slab: &Slab<V>, reference: u32, id: u128) -> Option<&V> {
+    let (taken, value) = slab.get(reference as usize)?.as_ref()?;
+    (*taken == id).then_some(value)
+}
+
 impl<V: Clone> IdTable<V> {
     pub(crate) fn new(seed: u64) -> IdTable<V> {
         IdTable {
@@ -61,21 +68,23 @@ impl<V: Clone> IdTable<V> {
     #[inline]
     fn find(&self, id: u128) -> Option<u32> {
         self.index.find(hash_id(self.seed, id), |reference| {
-            matches!(self.slab.get(reference as usize), Some(Some((taken, _))) if *taken == id)
+            record(&self.slab, reference, id).is_some()
         })
     }
 
+    #[inline]
     pub(crate) fn contains(&self, id: u128) -> bool {
         self.find(id).is_some()
     }
 
     #[inline]
     pub(crate) fn get(&self, id: u128) -> Option<&V> {
-        let reference = self.find(id)?;
-        self.slab
-            .get(reference as usize)?
-            .as_ref()
-            .map(|(_, value)| value)
+        if self.len() == 0 {
+            return None;
+        }
+        self.index.find_map(hash_id(self.seed, id), |reference| {
+            record(&self.slab, reference, id)
+        })
     }
 
     #[inline]
@@ -126,8 +135,9 @@ impl<V: Clone> IdTable<V> {
 
     #[inline]
     pub(crate) fn remove(&mut self, id: u128) -> Option<V> {
-        let reference = self.find(id)?;
-        self.index.remove(hash_id(self.seed, id), reference);
+        let reference = self.index.take(hash_id(self.seed, id), |reference| {
+            record(&self.slab, reference, id).is_some()
+        })?;
         self.vacant.push(reference);
         let (_, value) = self.slab.get_mut(reference as usize)?.take()?;
         Some(value)

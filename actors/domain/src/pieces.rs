@@ -67,10 +67,15 @@ impl<T> Pieces<T> {
     pub(crate) fn push(&mut self, item: T) {
         self.tail.push(item);
         if self.tail.len() == PIECE {
-            let mut full = core::mem::replace(&mut self.tail, Vec::with_capacity(PIECE));
-            full.shrink_to_fit();
-            self.full.push_back(full.into());
+            self.seal_tail();
         }
+    }
+
+    #[cold]
+    fn seal_tail(&mut self) {
+        let mut full = core::mem::replace(&mut self.tail, Vec::with_capacity(PIECE));
+        full.shrink_to_fit();
+        self.full.push_back(full.into());
     }
 
     /// Takes the first off. It may live on for as long as its neighbours.

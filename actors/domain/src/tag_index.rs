@@ -88,13 +88,25 @@ impl TagIndex {
     /// The reference with this hash that `is_it` accepts.
     #[inline]
     pub(crate) fn find(&self, hash: u64, mut is_it: impl FnMut(u32) -> bool) -> Option<u32> {
+        self.find_map(hash, |reference| is_it(reference).then_some(reference))
+    }
+
+    /// Returns the first result that `read` has for a reference with this hash.
+    #[inline(always)]
+    pub(crate) fn find_map<T>(
+        &self,
+        hash: u64,
+        mut read: impl FnMut(u32) -> Option<T>,
+    ) -> Option<T> {
         let tag = tag_of(hash);
         for at in self.path(tag) {
             let bucket = self.buckets.get(at)?;
             for place in bucket.candidates(tag) {
                 let (known, reference) = *bucket.entries.get(place)?;
-                if known == tag && is_it(reference) {
-                    return Some(reference);
+                if known == tag
+                    && let Some(found) = read(reference)
+                {
+                    return Some(found);
                 }
             }
             if bucket.passed() == 0 {
@@ -123,13 +135,22 @@ impl TagIndex {
     /// Removes the reference and leaves no tombstone.
     #[inline]
     pub(crate) fn remove(&mut self, hash: u64, reference: u32) -> bool {
+        self.take(hash, |known| known == reference).is_some()
+    }
+
+    /// Removes and returns the reference that `find` would return.
+    #[inline]
+    pub(crate) fn take(&mut self, hash: u64, is_it: impl Fn(u32) -> bool) -> Option<u32> {
         let tag = tag_of(hash);
         for (passed, at) in self.path(tag).enumerate() {
             let Some(bucket) = self.buckets.get_mut(at) else {
                 break;
             };
-            let is_it = |place: &usize| bucket.entries.get(*place) == Some(&(tag, reference));
-            if let Some(place) = bucket.candidates(tag).find(is_it) {
+            for place in bucket.candidates(tag) {
+                let (known, reference) = *bucket.entries.get(place)?;
+                if known != tag || !is_it(reference) {
+                    continue;
+                }
                 bucket.set_mark(place, 0);
                 self.len = self.len.saturating_sub(1);
                 for at in self.path(tag).take(passed) {
@@ -139,13 +160,13 @@ impl TagIndex {
                         bucket.head = bucket.head.wrapping_sub(PASSED_ONE);
                     }
                 }
-                return true;
+                return Some(reference);
             }
             if bucket.passed() == 0 {
                 break;
             }
         }
-        false
+        None
     }
 
     /// Moves the references that `stays` accepts into an index with room for `len`.

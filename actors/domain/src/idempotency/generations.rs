@@ -81,7 +81,8 @@ impl Generations {
         if index.len() > LARGE {
             let (hash, reference) = entry();
             index.remove(hash, reference);
-        } else if index.len() > remembered.saturating_mul(SPARSE) {
+        } else if !is_oldest && index.len() > remembered.saturating_mul(SPARSE) {
+            // The oldest generation is usually about to go as a whole.
             index.rebuild(*remembered, is_there);
         }
         if *remembered == 0 && place < self.older.len() {
