@@ -117,6 +117,10 @@ impl LeaderTasks {
         }
     }
 
+    pub fn are_called_for(&self) -> bool {
+        self.called_for.load(Ordering::Acquire) != 0
+    }
+
     /// Returns whether a duty waits for its actor.
     pub fn wait(&self) -> bool {
         let called_for = self.called_for.load(Ordering::Acquire);

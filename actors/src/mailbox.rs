@@ -140,9 +140,18 @@ impl<M, N> Mailbox<M, N> {
         self.send_ringing(message, Ring::Later(weight)).await
     }
 
+    /// Returns whether what is left now waits for `remind`.
+    pub fn is_lulled(&self) -> bool {
+        self.is_lulled.load(Ordering::Acquire)
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.bell.stopped.load(Ordering::SeqCst)
+    }
+
     /// To be called every so often: rings for what was left.
     pub fn remind(&self) {
-        if !self.is_lulled.load(Ordering::Acquire) {
+        if !self.is_lulled() {
             return;
         }
         let mut queues = self.lock();
@@ -213,7 +222,7 @@ impl<M, N> Mailbox<M, N> {
             }
         })
         .await;
-        !self.bell.stopped.load(Ordering::SeqCst)
+        !self.is_stopped()
     }
 
     /// Ends the actor after what it is doing.

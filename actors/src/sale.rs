@@ -3,6 +3,7 @@
 //! The handle is cheap to clone and all anybody sees. Inside, `owner` is the state and what it
 //! does with each message; `actor` is the ractor shell around it.
 
+mod active;
 mod actor;
 mod ahead;
 mod answering;
@@ -26,6 +27,7 @@ mod waiting_room;
 
 #[doc(hidden)]
 pub use crate::compat::in_sale::*;
+pub(crate) use active::ActiveSales;
 pub(crate) use actor::{Origin, SpawnArgs, spawn};
 pub(crate) use apply::apply_part;
 pub(crate) use archive::ArchivedSale;

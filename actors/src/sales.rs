@@ -111,6 +111,7 @@ impl Sales {
             clock: Arc::clone(&clock),
             metrics,
             feed: feed.clone(),
+            active: Default::default(),
             rush: Rush::default(),
             halt: Default::default(),
             faults,
@@ -146,6 +147,15 @@ impl Sales {
             .read()
             .map(|here| here.sales().cloned().collect())
             .unwrap_or_default()
+    }
+
+    /// Returns the replicas that have calls or entries waiting, a deadline, or a leader task. Fenced ones count too.
+    pub fn active(&self) -> Vec<SaleHandle> {
+        let mut active = Vec::new();
+        self.around
+            .active
+            .for_each(|sale| active.push(sale.clone()));
+        active
     }
 
     /// Says once which payment providers there are; those that are told later are not taken.
@@ -359,19 +369,6 @@ impl Sales {
         });
     }
 
-    async fn begin_leader_tasks(&self) {
-        let waiting: Vec<SaleHandle> = match self.here.read() {
-            Ok(here) => {
-                let waiting = here.copies().filter(|sale| sale.shared.leader_tasks.wait());
-                waiting.cloned().collect()
-            }
-            Err(_) => return,
-        };
-        for sale in waiting {
-            LeaderTasks::begin(&sale, &self.around, &self.supervisor).await;
-        }
-    }
-
     fn entry(&self, sale: SaleId, proposal: u64, body: log::part::Body) -> Bytes {
         let part = log::Part {
             sale_id: sale.0,
@@ -442,7 +439,7 @@ async fn propose(group: &dyn Group, entry: Bytes) -> Proposed {
     }
 }
 
-/// Looks at the alarms of all sales until the node ends.
+/// Looks at the alarms of the active sales until the node ends.
 async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
     let mut lookout = Lookout::new(rush, Instant::now());
     let mut interval = tokio::time::interval(TICK);
@@ -452,12 +449,17 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.around.clock.now_ms();
-        if let Ok(here) = sales.here.read() {
-            here.copies().for_each(|sale| sale.tick(now_ms));
-            if number == 0 || is_due && !sales.around.rush.is_on() {
-                here.copies().for_each(SaleHandle::remind);
+        let reminds = number == 0 || is_due && !sales.around.rush.is_on();
+        let mut lacking_tasks = Vec::new();
+        sales.around.active.for_each(|sale| {
+            sale.tick(now_ms);
+            if reminds {
+                sale.remind();
             }
-        }
+            if sale.shared.leader_tasks.wait() {
+                lacking_tasks.push(sale.clone());
+            }
+        });
         if is_due {
             sales.raise_groups();
             sales
@@ -465,6 +467,8 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
                 .metrics
                 .observe_rush(lookout.look(Instant::now()));
         }
-        sales.begin_leader_tasks().await;
+        for sale in lacking_tasks {
+            LeaderTasks::begin(&sale, &sales.around, &sales.supervisor).await;
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 
 use cluster::group::Group;
 use domain::Sale;
@@ -120,6 +120,7 @@ pub(crate) async fn spawn(
         handed_over: AtomicU64::new(0),
         applied: AtomicU64::new(0),
         alarm_ms: AtomicU64::new(u64::MAX),
+        is_listed: AtomicBool::new(false),
         moved,
         watchers: AtomicUsize::new(0),
         leader_tasks: LeaderTasks::default(),

@@ -1,7 +1,7 @@
 //! The outside of a sale actor: what the rest of the node can do with a sale.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use cluster::group::{BarrierFailure, Group};
 use cluster::types::{GroupId, Term};
@@ -10,8 +10,9 @@ use proto::log::v1 as log;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
+use super::active::ActiveSales;
 use super::answering::{Piece, fail_calls};
-use super::message::{Delivery, Import, Message, Note, Read, SalePart};
+use super::message::{Delivery, DeliveryBody, Import, Message, Note, Read, SalePart};
 use super::owner::Owner;
 use crate::admission::Flow;
 use crate::calls::{Answers, Calls};
@@ -38,6 +39,8 @@ pub(crate) struct Shared {
     pub applied: AtomicU64,
     /// When the actor wants a tick, node clock.
     pub alarm_ms: AtomicU64,
+    /// Whether the sale is in `ActiveSales`.
+    pub is_listed: AtomicBool,
     pub moved: watch::Receiver<Revision>,
     /// Feeds that wait for changes here.
     pub watchers: AtomicUsize,
@@ -133,30 +136,30 @@ impl SaleHandle {
         Ok(self.shared.group.read_barrier().await?)
     }
 
-    pub(crate) async fn deliver(&self, mut delivery: Delivery) -> Result<(), ReadFailure> {
-        self.shared.handed_over.fetch_add(1, Ordering::Relaxed);
-        if self.shared.traced.load(Ordering::Relaxed) > 0 {
+    /// Queues a committed part. Commands that neither a caller nor a watcher awaits are applied later, in a batch.
+    pub(crate) async fn deliver(
+        &self,
+        mut delivery: Delivery,
+        is_awaited: bool,
+        active: &ActiveSales,
+    ) -> Result<(), ReadFailure> {
+        let shared = &self.shared;
+        shared.handed_over.fetch_add(1, Ordering::Relaxed);
+        active.add(shared);
+        if is_awaited && shared.traced.load(Ordering::Relaxed) > 0 {
             delivery.committed_at = Some(Instant::now());
         }
-        self.send(Message::Deliver(delivery)).await
-    }
-
-    /// A delivery of so many commands on a replica that does not lead: nobody waits for it but
-    /// watchers, if there are some.
-    pub(crate) async fn leave(
-        &self,
-        delivery: Delivery,
-        commands: usize,
-    ) -> Result<(), ReadFailure> {
-        if self.shared.watchers.load(Ordering::Relaxed) > 0 {
-            return self.deliver(delivery).await;
-        }
-        self.shared.handed_over.fetch_add(1, Ordering::Relaxed);
-        self.shared
-            .mailbox
-            .leave(Message::Deliver(delivery), commands)
-            .await
-            .map_err(|_| ReadFailure::Stopped)
+        let may_wait = !is_awaited && shared.watchers.load(Ordering::Relaxed) == 0;
+        let queued = match delivery.body {
+            DeliveryBody::Commands { count, .. } if may_wait => {
+                shared
+                    .mailbox
+                    .leave(Message::Deliver(delivery), count as usize)
+                    .await
+            }
+            _ => shared.mailbox.send(Message::Deliver(delivery)).await,
+        };
+        queued.map_err(|_| ReadFailure::Stopped)
     }
 
     pub(crate) async fn lead(&self, term: Option<Term>) -> Result<(), ReadFailure> {

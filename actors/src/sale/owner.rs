@@ -50,6 +50,7 @@ pub(crate) struct SaleContext {
     pub clock: Arc<dyn Clock>,
     pub metrics: Arc<SaleMetrics>,
     pub feed: FeedSender,
+    pub active: super::ActiveSales,
     pub rush: Rush,
     pub halt: crate::admission::Halt,
     pub faults: Faults,
@@ -174,6 +175,9 @@ impl Owner {
         self.set_alarm();
         let led = self.term.and(self.live().ok());
         self.shared.leader_tasks.call_for(led);
+        if self.shared.is_active() {
+            self.around.active.add(&self.shared);
+        }
     }
 
     fn take_in(&mut self, mut calls: Calls) {

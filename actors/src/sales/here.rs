@@ -11,7 +11,7 @@ use domain::ids::SaleId;
 
 use crate::sale::SaleHandle;
 
-/// In sequence, so that ticks come in the same one in every run of a simulation.
+/// Ordered, so that every run of a simulation lists the sales alike.
 #[derive(Default)]
 pub(super) struct Here(BTreeMap<SaleId, Vec<Copy>>);
 
@@ -31,10 +31,6 @@ impl Here {
         self.0
             .values()
             .filter_map(|copies| Some(&copies.last()?.handle))
-    }
-
-    pub fn copies(&self) -> impl Iterator<Item = &SaleHandle> {
-        self.0.values().flatten().map(|copy| &copy.handle)
     }
 
     pub fn add(&mut self, handle: SaleHandle, came_by: u32) {

@@ -171,7 +171,7 @@ impl GroupSales {
         } = part;
         let sale = SaleId(sale_id);
         // What this node proposed itself, before it was deposed, somebody waits for.
-        let nobody_waits = registry.term.is_none() && proposer != self.sales.around.proposer;
+        let is_awaited = registry.term.is_some() || proposer == self.sales.around.proposer;
         let body = match body {
             Some(log::part::Body::Commands(log::Commands { count, records })) => {
                 if check_kinds(&records).map_err(|why| MachineFault::Unreadable { index, why })? {
@@ -217,10 +217,6 @@ impl GroupSales {
             // A part for a sale that was never created here is a rejection without anybody to tell.
             return Ok(());
         };
-        let commands = match &body {
-            DeliveryBody::Commands { count, .. } if nobody_waits => Some(*count as usize),
-            _ => None,
-        };
         let delivery = Delivery {
             index: sale_index(registry.copies.of(sale).came_by, index),
             at_ms,
@@ -230,10 +226,9 @@ impl GroupSales {
             body,
             committed_at: None,
         };
-        let queued = match commands {
-            Some(commands) => handle.leave(delivery, commands).await,
-            None => handle.deliver(delivery).await,
-        };
+        let queued = handle
+            .deliver(delivery, is_awaited, &self.sales.around.active)
+            .await;
         queued.map_err(|_| MachineFault::Stopped)
     }
 
@@ -517,11 +512,13 @@ impl Machine for GroupSales {
     }
 
     fn behind(&self) -> u64 {
-        let Ok(here) = self.sales.here.read() else {
-            return 0;
-        };
-        let ours = here.copies().filter(|sale| sale.group() == self.group);
-        ours.map(|sale| sale.unapplied_entries()).max().unwrap_or(0)
+        let mut most = 0;
+        self.sales.around.active.for_each(|sale| {
+            if sale.group() == self.group {
+                most = sale.unapplied_entries().max(most);
+            }
+        });
+        most
     }
 
     async fn inventory(&self, coming: Vec<Bytes>) -> Inventory {

@@ -7,6 +7,7 @@ mod digests;
 mod failing;
 mod freezing;
 mod handling;
+mod idle;
 mod keys;
 mod later;
 mod leadership;

@@ -1,0 +1,57 @@
+//! The sales that the node's tick visits. An idle sale is not among them, so it costs no CPU time.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::handle::{SaleHandle, Shared};
+
+/// Lists each sale at most once. Cheap to clone.
+#[derive(Clone, Default)]
+pub(crate) struct ActiveSales(Arc<Mutex<Vec<SaleHandle>>>);
+
+impl ActiveSales {
+    /// Lists a sale. Call it after the change that made the sale active.
+    pub(super) fn add(&self, shared: &Arc<Shared>) {
+        if !shared.is_listed.swap(true, Ordering::AcqRel) {
+            let shared = Arc::clone(shared);
+            self.lock().push(SaleHandle { shared });
+        }
+    }
+
+    /// Visits the active sales, and removes those that have become idle.
+    pub fn for_each(&self, mut visit: impl FnMut(&SaleHandle)) {
+        self.lock().retain(|sale| {
+            let stays = sale.shared.stays_listed();
+            if stays {
+                visit(sale);
+            }
+            stays
+        });
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Vec<SaleHandle>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Shared {
+    /// Returns whether the sale has an alarm, a leader task, or entries that are or may soon be waiting.
+    pub(super) fn is_active(&self) -> bool {
+        self.alarm_ms.load(Ordering::Acquire) < u64::MAX
+            || self.applied.load(Ordering::Acquire) < self.handed_over.load(Ordering::Acquire)
+            || self.mailbox.is_lulled()
+            || self.leader_tasks.are_called_for()
+    }
+
+    fn stays_listed(&self) -> bool {
+        if self.mailbox.is_stopped() {
+            return false;
+        }
+        if self.is_active() {
+            return true;
+        }
+        // The swap synchronises with an `add` that found the flag set, so the second check sees its change.
+        self.is_listed.swap(false, Ordering::AcqRel);
+        self.is_active() && !self.is_listed.swap(true, Ordering::AcqRel)
+    }
+}
