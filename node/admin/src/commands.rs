@@ -1,11 +1,10 @@
 //! Operators' commands: one record each, through the gateway to the sale's owner, like partners'. One that is
 //! longer than a record may be goes into the log as a document (`documents`).
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::{Answers, Calls};
-use actors::codec::answer::{self, Answer as Decided};
+use actors::calls::Calls;
+use actors::codec::answer::Answer as Decided;
 use actors::codec::record;
 use bytes::Bytes;
 use domain::command::{Command, Request};
@@ -19,8 +18,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_api::text::id_text;
 use onsale_engine::trace;
-use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use crate::Admin;
 use crate::refusals::floors_beyond;
@@ -181,29 +179,12 @@ impl Admin {
         event_id: u64,
         records: Vec<Bytes>,
     ) -> Result<Vec<Decided>, Problem> {
-        let (count, mut all) = (records.len(), Vec::new());
-        for record in records {
-            all.extend_from_slice(&self.with_byline(record).ok_or_else(too_long)?);
-        }
-        let deadline = Instant::now() + TRY_LIMIT;
-        let (sender, mut answers) = mpsc::channel(count.max(1));
-        let calls = Calls {
-            records: all.into(),
-            call_ids: (0..count as u32).collect(),
-            deadline,
-            answers: Arc::new(EachAnswer(sender)),
-            trace: None,
-        };
-        let (gateway, traced) = (&self.parts.gateway, trace::current());
-        gateway.submit_traced(SaleId(event_id), calls, traced);
-        let mut decided: Vec<Decided> = (0..count).map(|_| Decided::Unknown).collect();
-        for _ in 0..count {
-            match timeout_at(deadline + ANSWER_GRACE, answers.recv()).await {
-                Ok(Some((call, answer))) => decided[call as usize] = answer,
-                Ok(None) | Err(_) => break,
-            }
-        }
-        Ok(decided)
+        let records = records.into_iter().map(|record| self.with_byline(record));
+        let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
+        let (gateway, deadline) = (&self.parts.gateway, Instant::now() + TRY_LIMIT);
+        Ok(gateway
+            .decide_all(SaleId(event_id), &records, deadline)
+            .await)
     }
 
     /// Adds the byline of the person who asks, if one does; `None`: the record has no room for it.
@@ -226,18 +207,6 @@ impl Admin {
         gateway.submit_traced(SaleId(event_id), calls, traced);
         let decided = reply.by(deadline + ANSWER_GRACE).await;
         carried(event_id, key, decided)
-    }
-}
-
-/// Passes answers on with their calls' ids. Its channel has room for all of them.
-struct EachAnswer(mpsc::Sender<(u32, Decided)>);
-
-impl Answers for EachAnswer {
-    fn answer(&self, packed: Bytes, _count: u32) {
-        for answer in answer::decode(&packed) {
-            // The caller may have given up.
-            let _ = self.0.try_send(answer);
-        }
     }
 }
 

@@ -91,7 +91,7 @@ use onsale_auth::{Authenticator, Identity, RateLimit, Refused};
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
 use onsale_engine::forward::Forward;
-use onsale_engine::gateway::Gateway;
+use onsale_engine::gateway::{Batcher, Gateway};
 use onsale_engine::providers::{ProviderClient, Providers};
 use onsale_engine::recommend::{AlsoBought, Recommendations};
 use onsale_engine::routing::ClusterRouter;
@@ -168,6 +168,7 @@ pub struct Admin {
     /// Partners get recommendations for as long as this exists.
     _also_bought: Option<Arc<AlsoBought>>,
     outside: ProviderClient,
+    payment_updates: Batcher,
     trees: audit::TreesByGroup,
     passwords: Passwords,
     /// New keys are derived from this, so that a retried request gets the same one.
@@ -211,6 +212,7 @@ impl Admin {
                 .index
                 .clone()
                 .map(|index| parts.place.recommend_from(index)),
+            payment_updates: Batcher::new(parts.gateway.clone(), commands::TRY_LIMIT),
             parts,
             importing: Semaphore::new(1),
             numbering: Mutex::new(()),

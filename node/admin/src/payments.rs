@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use actors::codec::answer::Answer as Decided;
+use actors::codec::record;
 use cluster::level::Level;
-use domain::command::{Command, PaymentReference};
-use domain::ids::{IdempotencyKey, OrderId};
+use domain::command::{Command, PaymentReference, Request};
+use domain::ids::{IdempotencyKey, OrderId, SaleId};
 use domain::rejection::Rejection;
-use onsale_api::operation::{Answer, Refusal};
+use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_engine::providers::{NotTaken, Provider};
@@ -15,6 +17,7 @@ use payments::sandbox::{DisputeState, Standing};
 use payments::signature::standard::Headers;
 
 use crate::Admin;
+use crate::commands::{NO_CHANNEL, OPERATOR, carried, too_long};
 
 const LOG_TARGET: &str = "onsale::serve::admin::payments";
 
@@ -96,25 +99,42 @@ impl Admin {
             return Ok(());
         }
         if !self.knows(payment.event) {
-            return self.keep_strays(payment, &commands).await;
+            return Box::pin(self.keep_strays(payment, &commands)).await;
         }
         // Until an upgrade is finished, the sale records what the older release would.
         let level = self.parts.cluster.map().log_level().max(LEVEL);
         for command in commands.into_iter().filter(|it| it.level() <= level) {
-            match self.command(payment.event, NO_KEY, command).await {
-                Ok(_) => {}
-                Err(Refusal::Problem(problem)) if is_settled(&problem) => {}
-                Err(Refusal::Problem(problem)) => {
-                    tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");
-                    return Err(problem);
-                }
-                Err(Refusal::Elsewhere { node, .. }) => {
-                    let why = format!("the payment must be recorded by node {node}. Try again");
-                    return Err(Problem::new(Reason::NoLeader, why));
-                }
-            }
+            self.record_update(payment.event, command).await.inspect_err(|problem| {
+                tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");
+            })?;
         }
         Ok(())
+    }
+
+    async fn record_update(&self, event_id: u64, command: Command<'static>) -> Result<(), Problem> {
+        self.must_have_reached(command.kind().about().level)?;
+        let request = Request {
+            partner: OPERATOR,
+            channel: NO_CHANNEL,
+            key: NO_KEY,
+            hash: 0,
+            command,
+        };
+        let mut encoded = Vec::with_capacity(256);
+        record::encode(&request, &mut encoded).map_err(|_| too_long())?;
+        match self
+            .payment_updates
+            .decide(SaleId(event_id), encoded.into())
+            .await
+        {
+            // For an unknown payment, a retry would change nothing.
+            Decided::Done { .. }
+            | Decided::Rejected {
+                rejection: Rejection::UnknownPayment,
+                ..
+            } => Ok(()),
+            failed => carried(event_id, NO_KEY, failed).map(drop),
+        }
     }
 
     /// Payments that are not at rest: money that fits no order first, then what goes back, then what is awaited.
@@ -146,12 +166,8 @@ impl Admin {
         self.command(event_id, key, refund).await
     }
 
-    fn knows(&self, event_id: u64) -> bool {
+    /// Returns whether this node's cluster map has the event.
+    pub fn knows(&self, event_id: u64) -> bool {
         self.parts.cluster.map().sales.contains_key(&event_id)
     }
-}
-
-/// Returns whether sending the news again would change nothing.
-fn is_settled(problem: &Problem) -> bool {
-    *problem.reason == *Problem::rejected(Rejection::UnknownPayment).reason
 }

@@ -10,6 +10,7 @@
 //! bounded: what does not fit is answered BUSY. Ownership is looked up for each batch, so a
 //! leadership change costs a partner some delay and no failed call, within its deadline.
 
+mod batcher;
 mod channels;
 mod checkouts;
 mod commands;
@@ -39,6 +40,7 @@ use crate::answers::failed;
 use crate::feature_flags::FeatureFlags;
 use crate::trace::CallSpan;
 
+pub use self::batcher::Batcher;
 pub use self::checkouts::Checkouts;
 pub use self::directory::{Directory, PeerChannel, Route, boxed};
 pub use self::forwarding::Forwarding;

@@ -10,6 +10,7 @@ use onsale_api::requests::{RefundCharge, id};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
 use onsale_finance::refunds::{self, ManualRefund, RetryRefund};
+use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::signature::standard::Headers;
 
@@ -52,13 +53,9 @@ pub fn rows(rows: &mut RouteTable) {
 
 /// Answers with success once the news is in the log. A provider that is refused sends it again.
 pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
-    let provider = request
-        .match_info()
-        .get("provider")
-        .unwrap_or("")
-        .to_owned();
-    if let Some(at) = app.admin.checkout(&provider) {
-        return callback(&request, &app, at, body.into()).await;
+    let provider = request.match_info().get("provider").unwrap_or("");
+    if let Some(at) = app.admin.checkout(provider) {
+        return Box::pin(callback(&request, &app, at, body.into())).await;
     }
     let header = |name| {
         let value = request.headers().get(name);
@@ -69,7 +66,17 @@ pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small)
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let (provider, standing) = app.admin.read_news(&provider, headers, &body)?;
+    let (provider, standing) = app.admin.read_news(provider, headers, &body)?;
+    // Staying on this worker lets webhooks cross to the main runtime in batches. Money for an unknown event goes to
+    // the root group instead, which must be called from the main runtime.
+    if standing
+        .payment
+        .parse()
+        .is_ok_and(|id: PaymentId| app.admin.knows(id.event))
+    {
+        app.admin.record_standing(&provider, standing).await?;
+        return Ok(HttpResponse::NoContent().finish());
+    }
     let admin = std::sync::Arc::clone(&app.admin);
     let recorded = app
         .runtime

@@ -521,3 +521,31 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
     let attempt = |number| ("onsale.attempt", Value::Number(number));
     assert_eq!(attempts, [attempt(0), attempt(1), attempt(2)]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn simultaneous_commands_share_a_batch_and_get_their_own_answers() {
+    let answer = |retry_after_ms| Answer::Failed {
+        reason: FailureReason::Busy,
+        retry_after_ms,
+    };
+    let batches = [0..256, 256..300, 300..301];
+    let script = Script::new(
+        batches
+            .clone()
+            .map(|keys| Step::Answers(keys.map(answer).collect())),
+    );
+    let batcher = Batcher::new(gateway(&script), Duration::from_secs(1));
+    for keys in batches.clone() {
+        let mut calls: Vec<_> = keys
+            .clone()
+            .map(|key| Box::pin(batcher.decide(SALE, records(&[key]))))
+            .collect();
+        for call in &mut calls {
+            assert!(futures::poll!(call).is_pending());
+        }
+        for (key, call) in keys.zip(calls) {
+            assert_eq!(call.await, answer(key));
+        }
+    }
+    assert_eq!(script.seen(), batches.map(Vec::from_iter));
+}
