@@ -32,7 +32,7 @@ use crate::{Entrance, Lane, deadline, output, status};
 /// What is looked through for one message.
 const LOOKED_AT: usize = 500;
 /// Between two looks that found nothing: twice as long each time, as long as nothing happens.
-const PAUSE_LEAST: Duration = Duration::from_millis(10);
+const PAUSE_LEAST: Duration = Duration::from_millis(1);
 const PAUSE_MOST: Duration = Duration::from_millis(250);
 
 pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
