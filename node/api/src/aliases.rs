@@ -30,6 +30,10 @@ pub fn standard_route(pattern: &str) -> Option<&'static str> {
 /// Translates a request's path, if it matches a standard pattern.
 pub fn released_path(path: &str) -> Option<String> {
     let matches = |pattern: &str| {
+        // Every request comes here. No pattern ends with a parameter, so its last bytes rule out most paths.
+        if !path.ends_with(&pattern[pattern.len() - 4..]) {
+            return false;
+        }
         let mut segments = pattern.split('/').zip(path.split('/'));
         segments.all(|(wanted, given)| wanted == given || wanted.starts_with('{'))
             && pattern.split('/').count() == path.split('/').count()
