@@ -484,6 +484,8 @@ impl Payments {
             if let Some(place) = payment.place(name) {
                 payment.charges.remove(place);
             }
+            // Nearly every payment has one charge, and `push` would allocate room for four.
+            payment.charges.reserve_exact(1);
             payment.charges.push(Charge {
                 elsewhere: (name.provider != payment.provider).then(|| Box::new(name.provider)),
                 reference: name.reference.clone(),
