@@ -17,6 +17,7 @@ pub mod call;
 pub mod client;
 pub mod connect;
 pub mod counter;
+pub mod http;
 pub mod keys;
 pub mod nodes;
 pub mod packed;

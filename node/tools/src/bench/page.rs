@@ -11,14 +11,9 @@ use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use cluster::components::{Net, WallClock};
 use hdrhistogram::Histogram;
-use http_body_util::{BodyExt as _, Full};
-use hyper::Request;
-use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper_util::rt::TokioIo;
 use proto::channel::v1::WatchOrdersRequest;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use serde::Serialize;
-use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -26,15 +21,17 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{Args, Workload};
 use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, MachineClock, Tcp};
+use crate::load::http::Connection;
 use crate::load::keys::Keys;
 use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
 use crate::local::api::{self, NewEvent};
 use crate::local::provider::{Provider, Running};
 use crate::local::{self, Local};
 
-/// Seats enough for the longest measurement that makes sense.
 const SECTIONS: u32 = 8;
 const SEATS: u32 = 20_000;
+/// The measurement ends early once this many seats are taken, so that no hold is rejected.
+const TAKEN_MAX: u64 = 150_000;
 /// A purchase that takes longer has failed.
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -116,8 +113,14 @@ pub async fn measured(args: &Args) -> anyhow::Result<PageReport> {
         .reset();
     let used = || anyhow::Ok([cpu(&local), provider.cpu()?, local::own_cpu()?]);
     let (before, began, paid) = (used()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
+    let nearly_sold_out = async {
+        while shop.paid.load(Ordering::Relaxed) + u64::from(args.concurrency()) < TAKEN_MAX {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
     tokio::select! {
         () = sleep(args.seconds()) => {}
+        () = nearly_sold_out => eprintln!("nearly sold out: measured only {:.1?}", began.elapsed()),
         Some(ended) = buyers.join_next() => match ended? {
             Err(error) => return Err(error),
             Ok(()) => bail!("a simulated buyer stopped unexpectedly"),
@@ -241,10 +244,7 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
 
 /// Buys one ticket after the other.
 async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
-    let stream = TcpStream::connect(&shop.provider).await?;
-    stream.set_nodelay(true)?;
-    let (mut browser, connection) = handshake(TokioIo::new(stream)).await?;
-    tokio::spawn(connection);
+    let mut browser = Connection::open(&shop.provider).await?;
     while !shop.is_over.load(Ordering::Relaxed) {
         let began = Instant::now();
         keys.tick(began);
@@ -266,7 +266,7 @@ async fn buy(shop: Arc<Shop>, mut keys: Keys) -> anyhow::Result<()> {
 
 async fn buy_one(
     shop: &Shop,
-    browser: &mut SendRequest<Full<Bytes>>,
+    browser: &mut Connection,
     (hold, key, order): (&Id, &Id, &Id),
 ) -> anyhow::Result<()> {
     let place = Call::PlaceHold {
@@ -291,16 +291,9 @@ async fn buy_one(
         page.find("/pay")
             .context("the payment page URL has no path")?,
     );
-    let request = Request::post(path)
-        .header("host", &shop.provider)
-        .body(Full::new(Bytes::from_static(b"do=pay")))?;
-    browser.ready().await?;
-    let answer = browser.send_request(request).await?;
-    let status = answer.status();
-    // Else the connection cannot be used again.
-    answer.into_body().collect().await?;
-    if !status.is_success() {
-        bail!("the payment page returned {status}");
-    }
+    let host = &shop.provider;
+    let request =
+        format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");
+    browser.send(&request, "200").await?;
     is_paid.await.context("the order feed closed unexpectedly")
 }

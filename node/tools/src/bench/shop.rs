@@ -1,7 +1,6 @@
 //! The workload `shop`: one `onsale shop` in front of the nodes. Visitors join a queue through it and wait, and its cached
 //! pages are compared with nginx serving the same bytes.
 
-mod http;
 mod servers;
 
 use std::cell::RefCell;
@@ -15,9 +14,9 @@ use onsale_api::requests::MoveQueue;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use self::http::Connection;
 use self::servers::Server;
 use super::Args;
+use crate::load::http::{self, Connection};
 use crate::local::api::{self, NewEvent, moment_in};
 use crate::local::{Local, metrics};
 

@@ -1,19 +1,22 @@
 //! A minimal HTTP/1.1 client. A general one needs more CPU time than the servers, and would hide their difference.
 
 use anyhow::{Context as _, ensure};
+use cluster::components::Io;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 pub const GZIP: &str = "accept-encoding: gzip\r\n";
 
 pub struct Connection {
-    stream: TcpStream,
+    stream: Box<dyn Io>,
     buffer: Vec<u8>,
 }
 
 pub struct Response<'a> {
     head: &'a str,
     pub body: &'a [u8],
+    /// False if the response has no length. Its body is then not awaited, and the connection cannot be reused.
+    pub is_complete: bool,
 }
 
 /// Returns a request. Each of the headers ends with a line break.
@@ -27,15 +30,29 @@ impl Connection {
             .await
             .with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
-        Ok(Connection {
-            stream,
-            buffer: Vec::with_capacity(16 << 10),
-        })
+        Ok(Connection::over(Box::new(stream)))
+    }
+
+    pub fn over(stream: Box<dyn Io>) -> Connection {
+        let buffer = Vec::with_capacity(16 << 10);
+        Connection { stream, buffer }
     }
 
     /// Sends a request, and fails unless the response has this status.
     pub async fn send(&mut self, request: &str, status: &str) -> anyhow::Result<Response<'_>> {
+        let response = self.exchange(request).await?;
+        ensure!(
+            response.status() == status && response.is_complete,
+            "expected the status {status} and a length for\n{request}\nbut got\n{}",
+            response.head
+        );
+        Ok(response)
+    }
+
+    /// Sends a request, and returns a response of any status.
+    pub async fn exchange(&mut self, request: &str) -> anyhow::Result<Response<'_>> {
         self.stream.write_all(request.as_bytes()).await?;
+        self.stream.flush().await?;
         self.buffer.clear();
         let start = loop {
             self.read().await?;
@@ -47,21 +64,15 @@ impl Connection {
                 break at + 4;
             }
         };
-        let length: usize = self
-            .response(start)?
-            .header("content-length")
-            .parse()
-            .context("the response has no length")?;
-        while self.buffer.len() < start + length {
+        let head = self.response(start, false)?;
+        let length: Option<usize> = match head.status() {
+            "204" | "304" => Some(0),
+            _ => head.header("content-length").parse().ok(),
+        };
+        while self.buffer.len() - start < length.unwrap_or(0) {
             self.read().await?;
         }
-        let response = self.response(start)?;
-        ensure!(
-            response.head.get(9..12) == Some(status),
-            "expected the status {status} for\n{request}\nbut got\n{}",
-            response.head
-        );
-        Ok(response)
+        self.response(start, length.is_some())
     }
 
     async fn read(&mut self) -> anyhow::Result<()> {
@@ -70,16 +81,21 @@ impl Connection {
         Ok(())
     }
 
-    fn response(&self, body_start: usize) -> anyhow::Result<Response<'_>> {
+    fn response(&self, body_start: usize, is_complete: bool) -> anyhow::Result<Response<'_>> {
         let (head, body) = self.buffer.split_at(body_start);
         Ok(Response {
             head: std::str::from_utf8(head)?,
             body,
+            is_complete,
         })
     }
 }
 
 impl Response<'_> {
+    pub fn status(&self) -> &str {
+        self.head.get(9..12).unwrap_or_default()
+    }
+
     pub fn headers(&self) -> impl Iterator<Item = (&str, &str)> {
         self.head.lines().filter_map(|line| line.split_once(':'))
     }
