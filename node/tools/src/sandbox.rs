@@ -14,7 +14,7 @@ mod switches;
 
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use actix_web::web::{Data, get, post, put};
 use actix_web::{App, HttpServer};
@@ -80,7 +80,7 @@ pub(crate) struct Desk {
     secret: String,
     key: Key,
     books: Mutex<Books>,
-    news: News,
+    news: Arc<News>,
 }
 
 impl Desk {
@@ -118,7 +118,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     actix_web::rt::System::new().block_on(async move {
         let key = Key::read(&secret);
         let desk = Data::new(Desk {
-            news: News::start(targets, key.secret().to_vec()),
+            news: News::new(targets, key.secret().to_vec()),
             books: Mutex::new(Books::new(switches, seed, now_s() * 1_000_000)),
             key,
             secret,

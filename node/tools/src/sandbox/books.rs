@@ -92,6 +92,7 @@ impl Books {
         let missing = i64::from(self.happens(short));
         let times = 1 + usize::from(self.happens(twice));
         let mut standing = self.standing(&ask.payment);
+        standing.charges.reserve_exact(times);
         for _ in 0..times {
             self.number += 1;
             let charge = Charge {

@@ -1,32 +1,29 @@
-//! News on their way to the nodes: tried again and again until one takes them.
+//! Delivers webhooks to the nodes, and retries each until a node accepts it. As at real providers, they may overtake
+//! one another.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use bytes::Bytes;
 use cluster::components::Net;
-use http_body_util::{BodyExt as _, Full};
-use hyper::Request;
-use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper_util::rt::TokioIo;
 use payments::sandbox::Standing;
 use payments::signature::standard;
-use tokio::sync::mpsc;
+use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
 use super::books::Way;
 use super::now_s;
 use crate::load::connect::Tcp;
+use crate::load::http::Connection;
 
-/// News that wait. Beyond this they are lost, and nodes ask.
+/// Undelivered webhooks. Further ones are dropped, and nodes poll for those payments.
 const QUEUE: usize = 65_536;
-/// Connections to the nodes: news that are under way at once, each until it is in the log.
-const LANES: usize = 256;
+/// Each connection carries one webhook at a time, until that is in the log.
+const CONNECTIONS: usize = 256;
 const ANSWER_LIMIT: Duration = Duration::from_secs(10);
-/// Tries of one piece of news, each after twice as long as the one before, up to half a minute.
-const TRIES: u32 = 20;
+/// The pause between retries doubles, up to `PAUSE_MAX`.
+const RETRIES: u32 = 20;
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Where a node takes news.
@@ -66,139 +63,92 @@ impl Target {
     }
 }
 
-struct Item {
-    id: String,
-    body: Bytes,
-    tried: u32,
-}
-
 pub struct News {
-    lanes: Vec<mpsc::Sender<Item>>,
+    targets: Vec<Target>,
+    secret: Vec<u8>,
+    queue: Semaphore,
+    turns: Semaphore,
+    /// Each with the index of its target.
+    idle: Mutex<Vec<(usize, Connection)>>,
 }
 
 impl News {
-    /// Starts on the runtime of the caller.
-    pub fn start(targets: Vec<Target>, secret: Vec<u8>) -> News {
-        let lane = |_| {
-            let (sender, items) = mpsc::channel(QUEUE / LANES);
-            let again = sender.clone();
-            actix_web::rt::spawn(deliver(items, again, targets.clone(), secret.clone()));
-            sender
-        };
-        News {
-            lanes: (0..LANES).map(lane).collect(),
-        }
+    pub fn new(targets: Vec<Target>, secret: Vec<u8>) -> Arc<News> {
+        Arc::new(News {
+            targets,
+            secret,
+            queue: Semaphore::new(QUEUE),
+            turns: Semaphore::new(CONNECTIONS),
+            idle: Mutex::default(),
+        })
     }
 
-    /// Tells how a payment stands, as well as `way` lets it.
-    pub fn tell(&self, standing: &Standing, way: Way) {
-        let body: Bytes = serde_json::to_vec(standing).unwrap_or_default().into();
-        let lane = standing.payment.bytes().map(usize::from).sum::<usize>() % LANES;
-        let Some(lane) = self.lanes.get(lane).cloned() else {
-            return;
-        };
-        let id = format!("msg_{}_{}", standing.payment, standing.charges.len());
+    /// Reports the state of a payment, as reliably as `way` allows. The caller's HTTP worker sends it.
+    pub fn tell(self: &Arc<Self>, standing: &Standing, way: Way) {
         let (late_s, times) = match way {
             Way::Straight => (0, 1),
             Way::Twice => (0, 2),
             Way::Late(late_s) => (late_s, 1),
             Way::Lost => return,
         };
-        let items = (0..times).map(|_| Item {
-            id: id.clone(),
-            body: body.clone(),
-            tried: 0,
-        });
-        for item in items {
-            send_after(Duration::from_secs(late_s), &lane, item);
+        for _ in 0..times {
+            let id = format!("msg_{}_{}", standing.payment, standing.charges.len());
+            let body = serde_json::to_string(standing).unwrap_or_default();
+            actix_web::rt::spawn(Arc::clone(self).deliver(id, body, late_s));
         }
     }
-}
 
-fn send_after(pause: Duration, lane: &mpsc::Sender<Item>, item: Item) {
-    if pause.is_zero() {
-        // A full lane loses them: nodes ask for what they do not hear.
-        let _ = lane.try_send(item);
-        return;
-    }
-    let lane = lane.clone();
-    tokio::spawn(async move {
-        sleep(pause).await;
-        let _ = lane.try_send(item);
-    });
-}
-
-/// One connection at a time, kept as long as it answers.
-async fn deliver(
-    mut items: mpsc::Receiver<Item>,
-    again: mpsc::Sender<Item>,
-    targets: Vec<Target>,
-    secret: Vec<u8>,
-) {
-    let mut connection: Option<(usize, SendRequest<Full<Bytes>>)> = None;
-    let mut next = 0;
-    while let Some(item) = items.recv().await {
-        let mut taken = false;
-        for _ in 0..=targets.len() {
-            let (at, mut sender) = match connection.take() {
-                Some(open) => open,
-                None => {
-                    next = (next + 1) % targets.len();
-                    match connect(&targets[next]).await {
-                        Some(sender) => (next, sender),
-                        None => continue,
-                    }
-                }
-            };
-            let sent = timeout(
-                ANSWER_LIMIT,
-                send(&mut sender, &targets[at], &item, &secret),
-            );
-            if let Ok(Some(status)) = sent.await {
-                taken = (200..300).contains(&status);
-                connection = Some((at, sender)).filter(|_| taken);
+    async fn deliver(self: Arc<Self>, id: String, body: String, late_s: u64) {
+        let Ok(_place) = self.queue.try_acquire() else {
+            return;
+        };
+        if late_s > 0 {
+            sleep(Duration::from_secs(late_s)).await;
+        }
+        for retry in 0..=RETRIES {
+            if self.try_each_node(&id, &body).await {
+                return;
             }
-            if taken {
-                break;
+            sleep(Duration::from_secs(1 << retry).min(PAUSE_MAX)).await;
+        }
+    }
+
+    /// Tries an idle connection, and then a new one to each node. Returns whether a node accepted the webhook.
+    async fn try_each_node(&self, id: &str, body: &str) -> bool {
+        let _turn = self.turns.acquire().await;
+        let (first, mut open) = self.idle().pop().unzip();
+        for step in 0..=self.targets.len() {
+            let at = (first.unwrap_or(1) + step) % self.targets.len();
+            if let Ok(Some(())) = timeout(ANSWER_LIMIT, self.send(at, open.take(), id, body)).await
+            {
+                return true;
             }
         }
-        if !taken && item.tried < TRIES {
-            let pause = Duration::from_secs(1 << item.tried.min(10)).min(PAUSE_MAX);
-            let tried = item.tried + 1;
-            send_after(pause, &again, Item { tried, ..item });
-        }
+        false
     }
-}
 
-async fn connect(target: &Target) -> Option<SendRequest<Full<Bytes>>> {
-    let stream = timeout(ANSWER_LIMIT, target.net.dial(&target.address)).await;
-    let stream = stream.ok()?.ok()?;
-    let (sender, connection) = handshake(TokioIo::new(stream)).await.ok()?;
-    tokio::spawn(connection);
-    Some(sender)
-}
+    async fn send(&self, at: usize, open: Option<Connection>, id: &str, body: &str) -> Option<()> {
+        let Target { net, address, path } = &self.targets[at];
+        let mut connection = match open {
+            Some(open) => open,
+            None => Connection::over(net.dial(address).await.ok()?),
+        };
+        let (timestamp, length) = (now_s().to_string(), body.len());
+        let signature = standard::sign(&self.secret, id, &timestamp, body.as_bytes());
+        let request = format!(
+            "POST {path} HTTP/1.1\r\nhost: {address}\r\ncontent-type: application/json\r\n\
+             content-length: {length}\r\nwebhook-id: {id}\r\nwebhook-timestamp: {timestamp}\r\n\
+             webhook-signature: {signature}\r\n\r\n{body}"
+        );
+        let response = connection.exchange(&request).await.ok()?;
+        let is_accepted = response.status().starts_with('2');
+        if is_accepted && response.is_complete {
+            self.idle().push((at, connection));
+        }
+        is_accepted.then_some(())
+    }
 
-/// Returns the status of the answer.
-async fn send(
-    sender: &mut SendRequest<Full<Bytes>>,
-    target: &Target,
-    item: &Item,
-    secret: &[u8],
-) -> Option<u16> {
-    let timestamp = now_s().to_string();
-    let signature = standard::sign(secret, &item.id, &timestamp, &item.body);
-    let request = Request::post(&target.path)
-        .header("host", &target.address)
-        .header("content-type", "application/json")
-        .header("webhook-id", &item.id)
-        .header("webhook-timestamp", timestamp)
-        .header("webhook-signature", signature)
-        .body(Full::new(item.body.clone()))
-        .ok()?;
-    sender.ready().await.ok()?;
-    let answer = sender.send_request(request).await.ok()?;
-    let status = answer.status().as_u16();
-    // Else the connection cannot be used again.
-    answer.into_body().collect().await.ok()?;
-    Some(status)
+    fn idle(&self) -> MutexGuard<'_, Vec<(usize, Connection)>> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }

@@ -1,5 +1,7 @@
 //! The page on which a buyer pays with no money.
 
+use std::sync::LazyLock;
+
 use actix_web::http::StatusCode;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION};
 use actix_web::web::Data;
@@ -10,7 +12,13 @@ use prices::Currency;
 use super::books::Way;
 use super::{Desk, now_s};
 
-const PAGE: &str = include_str!("page.html");
+/// The template, split at each `{title}` and before its `{body}`.
+static PAGE: LazyLock<(Vec<&str>, &str)> = LazyLock::new(|| {
+    let (top, bottom) = include_str!("page.html")
+        .split_once("{body}")
+        .unwrap_or_default();
+    (top.split("{title}").collect(), bottom)
+});
 
 /// Nothing but this page; its one form comes back here, and a shop may be where it leads.
 const POLICY: &str =
@@ -141,9 +149,8 @@ fn told(status: StatusCode, title: &str, what: &str, ask: Option<&Ask>) -> HttpR
 }
 
 fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {
-    let page = PAGE
-        .replace("{title}", &text(title))
-        .replace("{body}", body);
+    let (top, bottom) = &*PAGE;
+    let page = top.join(text(title).as_str()) + body + bottom;
     HttpResponse::build(status)
         .content_type("text/html; charset=utf-8")
         .insert_header((CONTENT_SECURITY_POLICY, POLICY))
