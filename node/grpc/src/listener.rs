@@ -1,6 +1,8 @@
 //! Serves partners' connections with HTTP/2. tonic's own server would clone and box the whole stack of services for
 //! every call; here a connection keeps its own.
 
+mod executor;
+
 use std::cell::RefCell;
 use std::convert::Infallible;
 use std::pin::{Pin, pin};
@@ -15,7 +17,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::Sleep;
@@ -23,7 +25,8 @@ use tonic::Status;
 use tonic::body::Body;
 use tower::Service;
 
-use crate::metrics::RpcMetrics;
+use self::executor::Executor;
+use crate::metrics::{Method, RpcMetrics};
 use crate::{Partners, deadline};
 
 const LOG_TARGET: &str = "onsale::grpc::listener";
@@ -48,15 +51,6 @@ pub async fn serve<S>(
         + 'static,
     S::Future: Send,
 {
-    let mut http = http2::Builder::new(TokioExecutor::new());
-    http.timer(TokioTimer::new())
-        .initial_stream_window_size(STREAM_WINDOW)
-        .initial_connection_window_size(CONNECTION_WINDOW)
-        .max_concurrent_streams(partners.config.streams_max)
-        // Late frames of refused calls count as such errors, and a connection lasts for weeks.
-        .max_local_error_reset_streams(None)
-        .keep_alive_interval(KEEPALIVE_EVERY)
-        .keep_alive_timeout(KEEPALIVE_TIMEOUT);
     let closing = watch::Sender::new(());
     let mut incoming = Box::pin(incoming.take_until(down(partners)));
     while let Some(accepted) = incoming.next().await {
@@ -66,7 +60,10 @@ pub async fn serve<S>(
             continue;
         };
         let (service, certified) = (RefCell::new(service.clone()), io.certified.clone());
+        let executor = Executor::default();
+        let announcer = executor.clone();
         let calls = service_fn(move |mut request: Request<Incoming>| {
+            announcer.announce(Method::of(request.uri().path()).is_short());
             if matches!(certified, Certified::Key(_)) {
                 request.extensions_mut().insert(certified.clone());
             }
@@ -74,8 +71,9 @@ pub async fn serve<S>(
             within(limit, service.borrow_mut().call(request))
         });
         let io = TokioIo::new(Connection::open(io, &partners.metrics));
+        let http = protocol(partners, executor.clone());
         let (connection, mut closes) = (http.serve_connection(io, calls), closing.subscribe());
-        tokio::spawn(async move {
+        tokio::spawn(executor.run(async move {
             let mut connection = pin!(connection);
             let ended = tokio::select! {
                 biased;
@@ -88,11 +86,24 @@ pub async fn serve<S>(
             if let Err(error) = ended {
                 tracing::debug!(target: LOG_TARGET, %error, "a partner's connection failed");
             }
-        });
+        }));
     }
     drop(incoming);
     closing.send_replace(());
     closing.closed().await;
+}
+
+fn protocol(partners: &Partners, executor: Executor) -> http2::Builder<Executor> {
+    let mut http = http2::Builder::new(executor);
+    http.timer(TokioTimer::new())
+        .initial_stream_window_size(STREAM_WINDOW)
+        .initial_connection_window_size(CONNECTION_WINDOW)
+        .max_concurrent_streams(partners.config.streams_max)
+        // Late frames of refused calls count as such errors, and a connection lasts for weeks.
+        .max_local_error_reset_streams(None)
+        .keep_alive_interval(KEEPALIVE_EVERY)
+        .keep_alive_timeout(KEEPALIVE_TIMEOUT);
+    http
 }
 
 /// Resolves when the node goes down, or its owner is gone.

@@ -61,6 +61,8 @@ const RARE_SERVICES: [&str; 6] = [
 pub struct Method(usize);
 
 impl Method {
+    pub const PLACE_HOLD: Method = Method(partner_method::PLACE_HOLD);
+    pub const CONFIRM_HOLD: Method = Method(partner_method::CONFIRM_HOLD);
     pub const WATCH_SEATS: Method = Method(partner_method::WATCH_SEATS);
     pub const WATCH_ORDERS: Method = Method(partner_method::WATCH_ORDERS);
     pub const SESSION: Method = Method(partner_method::SESSION);
@@ -94,6 +96,22 @@ impl Method {
         PARTNER_METHODS
             .get(self.0)
             .is_some_and(|method| method.is_stream)
+    }
+
+    /// Returns whether the method is frequent and needs little CPU time, so that it can share its connection's task.
+    pub(crate) fn is_short(self) -> bool {
+        use partner_method as rpc;
+        matches!(
+            self.0,
+            rpc::PLACE_HOLD
+                | rpc::EXTEND_HOLD
+                | rpc::RELEASE_HOLD
+                | rpc::CONFIRM_HOLD
+                | rpc::START_PAYMENT
+                | rpc::GET_PAYMENT
+                | rpc::JOIN
+                | rpc::STATUS
+        )
     }
 
     fn is_rare(self) -> bool {

@@ -1,0 +1,167 @@
+//! Runs a connection's short calls inside the connection's own task.
+//!
+//! With a task for each call, several threads contend for the connection's lock, and most responses are written one
+//! by one. Here, all calls that are ready run first, and their responses leave in one write.
+
+use std::future::poll_fn;
+use std::panic::AssertUnwindSafe;
+use std::pin::pin;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU8};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Wake, Waker};
+
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::task::AtomicWaker;
+use futures::{FutureExt as _, StreamExt as _};
+use tokio::task::coop::unconstrained;
+
+/// How often the calls and the connection take turns before other tasks may run.
+const TURNS_MAX: usize = 4;
+
+/// The executor of one connection. The connection's limit on streams bounds its calls.
+#[derive(Clone, Default)]
+pub struct Executor(Arc<Arrivals>);
+
+#[derive(Default)]
+struct Arrivals {
+    is_next_short: AtomicBool,
+    calls: Mutex<Vec<BoxFuture<'static, ()>>>,
+}
+
+impl Executor {
+    /// Says whether the next call is short. hyper executes each call right after it has invoked the service.
+    pub fn announce(&self, is_short: bool) {
+        self.0.is_next_short.store(is_short, Relaxed);
+    }
+
+    /// Runs the connection and its short calls until the connection ends.
+    pub async fn run<F: Future>(self, connection: F) -> F::Output {
+        let mut connection = pin!(connection);
+        let mut calls = FuturesUnordered::new();
+        let task = Arc::new(Task {
+            state: AtomicU8::new(CONNECTION),
+            waker: AtomicWaker::new(),
+        });
+        let [calls_waker, connection_waker] =
+            [CALLS, CONNECTION].map(|part| Waker::from(Arc::new(Part(Arc::clone(&task), part))));
+        poll_fn(|cx| {
+            task.waker.register(cx.waker());
+            task.state.fetch_or(RUNNING, AcqRel);
+            for _ in 0..TURNS_MAX {
+                if task.take(CALLS) {
+                    // The task's budget is left to the socket.
+                    let cx = &mut Context::from_waker(&calls_waker);
+                    while let Poll::Ready(Some(_)) = unconstrained(calls.next()).poll_unpin(cx) {}
+                }
+                if task.take(CONNECTION) {
+                    let ended = connection
+                        .as_mut()
+                        .poll(&mut Context::from_waker(&connection_waker));
+                    for call in self.arrivals().drain(..) {
+                        // As in a task of its own, a panic ends only that call.
+                        calls.push(AssertUnwindSafe(call).catch_unwind());
+                        task.state.fetch_or(CALLS, AcqRel);
+                    }
+                    if ended.is_ready() {
+                        return ended;
+                    }
+                }
+                if task
+                    .state
+                    .compare_exchange(RUNNING, 0, AcqRel, Acquire)
+                    .is_ok()
+                {
+                    return Poll::Pending;
+                }
+            }
+            cx.waker().wake_by_ref();
+            Poll::Pending
+        })
+        .await
+    }
+
+    fn arrivals(&self) -> MutexGuard<'_, Vec<BoxFuture<'static, ()>>> {
+        self.0.calls.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Executor {
+    fn execute(&self, call: F) {
+        if self.0.is_next_short.swap(false, Relaxed) {
+            self.arrivals().push(Box::pin(call));
+        } else {
+            tokio::spawn(call);
+        }
+    }
+}
+
+/// The bits of `Task::state`: the parts that were woken, and whether the task is going to look at them anyway.
+const CALLS: u8 = 1;
+const CONNECTION: u8 = 2;
+const RUNNING: u8 = 4;
+
+/// Keeps wake-ups between the parts from the runtime, which would wake another thread for each.
+struct Task {
+    state: AtomicU8,
+    waker: AtomicWaker,
+}
+
+impl Task {
+    fn take(&self, part: u8) -> bool {
+        self.state.fetch_and(!part, AcqRel) & part != 0
+    }
+}
+
+struct Part(Arc<Task>, u8);
+
+impl Wake for Part {
+    fn wake(self: Arc<Self>) {
+        let Part(task, part) = &*self;
+        if task.state.fetch_or(*part, AcqRel) == 0 {
+            task.waker.wake();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::rt::Executor as _;
+    use tokio::sync::mpsc;
+
+    use super::*;
+
+    /// There is no runtime, so spawning a task would fail.
+    #[test]
+    fn responses_leave_together_and_a_panic_ends_only_its_call() {
+        let executor = Executor::default();
+        let (respond, mut responses) = mpsc::channel(300);
+        let connection = async {
+            for call in 0..300 {
+                let respond = respond.clone();
+                executor.announce(true);
+                executor.execute(async move {
+                    assert_ne!(call, 7, "this panic is expected");
+                    respond.send(call).await.unwrap();
+                });
+            }
+            responses.recv_many(&mut Vec::new(), 300).await
+        };
+        assert_eq!(executor.clone().run(connection).now_or_never(), Some(299));
+    }
+
+    #[tokio::test]
+    async fn busy_connection_lets_other_tasks_run() {
+        let other = tokio::spawn(async {});
+        let busy = poll_fn(|cx| {
+            cx.waker().wake_by_ref();
+            if other.is_finished() {
+                Poll::Ready(())
+            } else {
+                Poll::Pending
+            }
+        });
+        Executor::default().run(busy).await;
+    }
+}
