@@ -141,7 +141,7 @@ impl Calls {
         let (answers, reply) = one_answer();
         let calls = Calls {
             records,
-            call_ids: [0].into_iter().collect(),
+            call_ids: CallIds(Bytes::from_static(&[0; ID_LEN])),
             deadline,
             answers,
             trace: None,

@@ -16,10 +16,12 @@ use crate::status;
 /// eighth, at most this.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(20);
 
+static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
+
 /// The caller's own time, when it says one. A value that is no timeout is an error rather than
 /// none: silently waiting for ever is what the caller wanted to exclude.
 pub fn timeout(metadata: &MetadataMap) -> Result<Option<Duration>, Status> {
-    let Some(value) = metadata.get("grpc-timeout") else {
+    let Some(value) = metadata.as_ref().get(&TIMEOUT) else {
         return Ok(None);
     };
     match value.to_str().ok().and_then(parse) {
@@ -33,7 +35,6 @@ pub fn timeout(metadata: &MetadataMap) -> Result<Option<Duration>, Status> {
 
 /// Returns the caller's own time before the message is read; a malformed one is refused later.
 pub fn of_headers(headers: &hyper::HeaderMap) -> Option<Duration> {
-    static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
     parse(headers.get(&TIMEOUT)?.to_str().ok()?)
 }
 

@@ -9,6 +9,7 @@ mod catalogue;
 mod config;
 mod contacts;
 mod deadline;
+mod direct;
 mod ending;
 mod feature_flags;
 mod guard;

@@ -16,6 +16,8 @@ use crate::guard::identify;
 use crate::metrics::{Method, RpcMetrics};
 use crate::slow_calls::SlowCalls;
 
+static TRACE_PARENT: http::HeaderName = http::HeaderName::from_static(TRACE_HEADER);
+
 /// Something under way; counted when it is dropped.
 pub struct Counted {
     metrics: Arc<RpcMetrics>,
@@ -69,14 +71,18 @@ impl Meter {
     }
 
     /// Begins the span of a traced call. Callers without a key are never traced.
-    fn trace<B>(&self, method: Method, request: &http::Request<B>) -> Option<Arc<CallSpan>> {
+    fn trace<B>(
+        &self,
+        method: Method,
+        parent: Option<&http::HeaderValue>,
+        request: &http::Request<B>,
+    ) -> Option<Arc<CallSpan>> {
         if !method.is_partners() {
             return None;
         }
-        let header = |name: &str| request.headers().get(name)?.to_str().ok();
         let is_known = || identify(&self.door, request).is_ok();
-        let state = || header(STATE_HEADER);
-        let parent = header(TRACE_HEADER);
+        let state = || request.headers().get(STATE_HEADER)?.to_str().ok();
+        let parent = parent.and_then(|value| value.to_str().ok());
         self.tracer.call_of(method.label(), parent, state, is_known)
     }
 }
@@ -113,8 +119,8 @@ where
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         let method = Method::of(request.uri().path());
-        let parent = request.headers().get(TRACE_HEADER).cloned();
-        let traced = self.meter.trace(method, &request);
+        let parent = request.headers().get(&TRACE_PARENT).cloned();
+        let traced = self.meter.trace(method, parent.as_ref(), &request);
         if let Some(traced) = &traced {
             request.extensions_mut().insert(Arc::clone(traced));
         }

@@ -17,11 +17,12 @@ use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
 use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
 use proto::channel::v1::payments_service_server::PaymentsServiceServer;
 use proto::channel::v1::prices_service_server::PricesServiceServer;
-use proto::channel::v1::sales_service_server::SalesServiceServer;
+use proto::channel::v1::sales_service_server::{SalesService as _, SalesServiceServer};
 use proto::channel::v1::season_service_server::SeasonServiceServer;
 use proto::channel::v1::seats_service_server::SeatsServiceServer;
 use proto::channel::v1::session_service_server::SessionServiceServer;
 use proto::channel::v1::tickets_service_server::TicketsServiceServer;
+use tonic::body::Body;
 use tonic::service::{Routes, RoutesBuilder};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
@@ -31,6 +32,7 @@ use crate::after_sale::AfterSale;
 use crate::catalogue::Catalogue;
 use crate::guard::Guard;
 use crate::meter::Meter;
+use crate::metrics::Method;
 use crate::payments::Payments;
 use crate::prices::Prices;
 use crate::reasons::Reasons;
@@ -42,7 +44,7 @@ use crate::slow_calls::SlowCalls;
 use crate::tickets::Tickets;
 use crate::vault::VaultReads;
 use crate::waiting_room::{Admission, Rooms};
-use crate::{Entrance, Partners, listener};
+use crate::{Entrance, Partners, direct, listener};
 
 /// The largest message for health and reflection, which anybody may call.
 const KEYLESS_BYTES_MAX: usize = 4 << 10;
@@ -131,8 +133,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             })
             .max_decoding_message_size(bytes_max),
         );
-    let mut sales =
-        SalesServiceServer::new(Sales::new(entrance)).max_decoding_message_size(bytes_max);
+    let sales = Arc::new(Sales::new(entrance));
     let mut others = services.routes().prepare();
     // Holds and confirmations are most calls, and go past the router.
     let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
@@ -141,7 +142,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             .path()
             .starts_with("/onsale.channel.v1.SalesService/")
         {
-            sales.call(request)
+            sell(Arc::clone(&sales), request, bytes_max)
         } else {
             Box::pin(others.call(request))
         }
@@ -169,6 +170,37 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         () = drained => Ok(()),
         never = follow_readiness(health, router, partners.going_down.clone()) => match never {},
     }
+}
+
+type Responding = BoxFuture<'static, Result<hyper::Response<Body>, Infallible>>;
+
+/// Serves a call of `SalesService`, directly if it is a hold or a confirmation.
+fn sell(sales: Arc<Sales>, request: hyper::Request<Incoming>, bytes_max: usize) -> Responding {
+    match Method::of(request.uri().path()) {
+        Method::PLACE_HOLD => Box::pin(async move {
+            match direct::read(request, bytes_max).await {
+                Ok(request) => Ok(direct::respond(sales.place_hold(request).await)),
+                Err(request) => sell_with_tonic(sales, request, bytes_max).await,
+            }
+        }),
+        Method::CONFIRM_HOLD => Box::pin(async move {
+            match direct::read(request, bytes_max).await {
+                Ok(request) => Ok(direct::respond(sales.confirm_hold(request).await)),
+                Err(request) => sell_with_tonic(sales, request, bytes_max).await,
+            }
+        }),
+        _ => sell_with_tonic(sales, request.map(Body::new), bytes_max),
+    }
+}
+
+fn sell_with_tonic(
+    sales: Arc<Sales>,
+    request: hyper::Request<Body>,
+    bytes_max: usize,
+) -> Responding {
+    SalesServiceServer::from_arc(sales)
+        .max_decoding_message_size(bytes_max)
+        .call(request)
 }
 
 /// What reflection lists; messages of other packages may be looked up, their services not.
