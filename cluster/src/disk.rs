@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 
+pub mod direct;
 pub mod folder;
 pub mod memory;
 
@@ -37,6 +38,12 @@ pub trait File: Send + Sync {
     /// metadata. The bytes read as zeros before and after.
     async fn pave(&self, _offset: u64, _len: usize) -> io::Result<()> {
         Ok(())
+    }
+
+    /// Returns a cheaper way to append from `offset` on, if there is one. The rest of the file must be reserved and
+    /// unused, and nothing else may write to the file meanwhile.
+    fn appender(&self, _offset: u64) -> Option<direct::Appender> {
+        None
     }
 
     /// Hints that the synced bytes before `end` will hardly be read, so their cache may be reused.

@@ -169,6 +169,7 @@ impl Log {
             shared: shared.clone(),
             queue,
             prepared: ready_queue,
+            appender: position.segment.file.appender(position.offset),
             position,
             marks,
             cache_bytes: config.cache_bytes,

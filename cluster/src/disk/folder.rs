@@ -11,6 +11,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use rustix::fs::{Advice, FallocateFlags, FlockOperation};
 
+use super::direct::Appender;
 use super::{Disk, File};
 
 const LOCK: &str = "lock";
@@ -170,6 +171,10 @@ impl File for FolderFile {
             self.0
                 .write_all_at(&zeros[..zeros.len().min(len - at)], offset + at as u64)
         })
+    }
+
+    fn appender(&self, offset: u64) -> Option<Appender> {
+        Appender::open(&self.0, offset)
     }
 
     fn uncache(&self, end: u64) {

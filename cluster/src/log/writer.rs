@@ -18,6 +18,7 @@ use super::request::{Done, Request};
 use super::segment::Segment;
 use super::state::{Failure, Place, SegmentUse, Shared};
 use crate::bugs::{Bug, planted};
+use crate::disk::direct::Appender;
 use crate::types::{GroupId, LogId, Vote};
 
 /// Requests taken from the queue at once.
@@ -36,6 +37,8 @@ pub struct Writer {
     pub queue: mpsc::Receiver<Request>,
     pub prepared: mpsc::Receiver<Segment>,
     pub position: Position,
+    /// Writes at `position` with direct I/O, where the disk allows it.
+    pub appender: Option<Appender>,
     /// What the log says of each group up to the last frame written.
     pub marks: BTreeMap<GroupId, Marks>,
     pub cache_bytes: usize,
@@ -149,15 +152,11 @@ impl Writer {
         self.put_committed(write);
         let frames = write.batch.frames();
         let (bytes, chain) = write.batch.finish();
-        let file = &self.position.segment.file;
         let len = bytes.len();
-        file.write_at(self.position.offset, bytes)
-            .await
-            .map_err(|e| ("writing", e))?;
-        if let Some((offset, len)) = to_pave(self.position.offset, len, self.position.segment.len) {
-            file.pave(offset, len).await.map_err(|e| ("writing", e))?;
-        }
+        // A direct write already waits for the disk, so it counts as part of the sync.
         let sync_began = Instant::now();
+        self.append(bytes).await.map_err(|e| ("writing", e))?;
+        let file = &self.position.segment.file;
         if planted(Bug::AckBeforeSync) {
             for done in write.done.drain(..) {
                 done(Ok(()));
@@ -193,6 +192,19 @@ impl Writer {
         Ok(closed)
     }
 
+    async fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let (segment, offset) = (&self.position.segment, self.position.offset);
+        let paving = to_pave(offset, bytes.len(), segment.len);
+        if let Some(appender) = &mut self.appender {
+            return appender.append(bytes, paving.map_or(0, |(_, len)| len));
+        }
+        segment.file.write_at(offset, bytes).await?;
+        if let Some((offset, len)) = paving {
+            segment.file.pave(offset, len).await?;
+        }
+        Ok(())
+    }
+
     fn begin(&self, write: &mut Write) {
         let number = self.position.segment.number;
         let Mark { sequence, chain } = self.position.last;
@@ -218,6 +230,7 @@ impl Writer {
     async fn rotate(&mut self) -> io::Result<()> {
         let segment = self.prepared.recv().await;
         let segment = segment.ok_or_else(|| io::Error::other("cannot prepare a log segment"))?;
+        self.appender = segment.file.appender(SECTOR as u64);
         self.position.segment = segment;
         self.position.offset = SECTOR as u64;
         self.position.unused = true;
