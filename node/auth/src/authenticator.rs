@@ -1,13 +1,13 @@
 //! Who a call comes from: its `authorization` against the keys of the cluster map, whether it brings the key itself, a
 //! token that stands for it, or a certificate that names it. What the caller may do is the role's matter.
 //!
-//! Keeps no cache of verified keys: what a cache would be keyed by without weakening it is a hash
-//! as costly as the verification (some 0.3 µs, against 16 µs of a unary call), and a session
-//! verifies once per stream.
+//! There is no shared cache of verified keys. A connection may remember its own last one, as [`Verified`].
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use subtle::ConstantTimeEq as _;
 use tokio::sync::watch;
 
 use crate::identity::{Caller, Identity, KeyRecord, Refused};
@@ -44,6 +44,25 @@ pub struct Authenticator {
     issuers: Arc<Issuers>,
 }
 
+/// The last credential that was accepted on a connection. It counts until it expires or any key changes.
+#[derive(Clone)]
+pub struct Verified {
+    authorization: Box<[u8]>,
+    caller: Caller,
+    version: u64,
+    during_ms: Range<u64>,
+}
+
+impl Verified {
+    /// Compares in constant time, because a proxy sends several partners' calls over one connection.
+    fn is_for(&self, authorization: &[u8]) -> bool {
+        let pairs = self.authorization.iter().zip(authorization);
+        let difference = pairs.fold(0_u8, |difference, (own, other)| difference | (own ^ other));
+        let same_length = self.authorization.len().ct_eq(&authorization.len());
+        (same_length & difference.ct_eq(&0)).into()
+    }
+}
+
 /// An end that no clock reaches is looked at again after this.
 const LOOK_AGAIN: Duration = Duration::from_secs(3600);
 
@@ -78,6 +97,39 @@ impl Authenticator {
     /// known: events and passes are in the same map, and would be refused for good.
     pub fn partner(&self, authorization: Option<&str>) -> Result<Caller, Refused> {
         self.seller(|| self.identify(authorization))
+    }
+
+    /// Like [`Authenticator::partner`], but does not verify the credential in `last` again.
+    pub fn repeat_partner(
+        &self,
+        authorization: &[u8],
+        last: &mut Option<Verified>,
+    ) -> Result<Caller, Refused> {
+        // The version is read first, so that a key that is revoked during the check is not remembered as current.
+        let (version, now_ms) = (self.keys.version(), self.keys.now_ms());
+        if let Some(last) = last
+            && last.version == version
+            && last.during_ms.contains(&now_ms)
+            && last.is_for(authorization)
+        {
+            return Ok(last.caller.clone());
+        }
+        let text = str::from_utf8(authorization)
+            .ok()
+            .filter(|text| text.is_ascii());
+        let caller = self.partner(text)?;
+        let ends_ms = if caller.ends_ms == 0 {
+            u64::MAX
+        } else {
+            caller.ends_ms
+        };
+        *last = Some(Verified {
+            authorization: authorization.into(),
+            caller: caller.clone(),
+            version,
+            during_ms: now_ms..ends_ms,
+        });
+        Ok(caller)
     }
 
     fn seller(
@@ -343,6 +395,29 @@ mod tests {
             keys.insert(partner.key_id.clone(), record(&partner, false));
         });
         assert!(door.partner(Some(&bearer)).is_ok());
+    }
+
+    #[test]
+    fn remembered_key_counts_until_it_expires_or_keys_change() {
+        let made = key::make([1; 36]);
+        let expiring = KeyRecord {
+            until_ms: NOW_MS + 5,
+            ..record(&made, false)
+        };
+        let table = Table::new([(made.key_id.clone(), expiring)]);
+        let door = Authenticator::new(table.clone());
+        let (bearer, mut last) = (format!("Bearer {}", made.text), None);
+        let mut accepts = |text: &str| door.repeat_partner(text.as_bytes(), &mut last).is_ok();
+        assert!(accepts(&bearer));
+        table.0.lock().unwrap().clear();
+        assert!(accepts(&bearer), "the key is not looked up again");
+        let short = &bearer[..bearer.len() - 1];
+        for wrong in ["", short, &format!("{short}2"), &format!("{bearer}0")] {
+            assert!(!accepts(wrong), "{wrong}");
+        }
+        table.change(|_| ());
+        assert!(!accepts(&bearer));
+        assert_eq!(last.unwrap().during_ms, NOW_MS..NOW_MS + 5);
     }
 
     #[test]

@@ -27,7 +27,7 @@ pub mod token;
 pub mod trust;
 pub mod username;
 
-pub use self::authenticator::{Authenticator, Keys};
+pub use self::authenticator::{Authenticator, Keys, Verified};
 pub use self::identity::{Bound, Caller, Identity, KeyRecord, PartnerRecord, Refused};
 pub use self::joins::{JoinLimits, Joins};
 pub use self::limit::{OverLimit, RateLimit};

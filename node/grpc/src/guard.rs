@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 
 use cluster::components::Certified;
 use futures::future::Either;
-use onsale_auth::{Authenticator, Caller, Refused};
+use onsale_auth::{Authenticator, Caller, Refused, Verified};
 use onsale_engine::shedding::Shedder;
 use tonic::Status;
 use tonic::codegen::http;
@@ -26,9 +26,18 @@ pub fn identify<B>(door: &Authenticator, request: &http::Request<B>) -> Result<C
     }
 }
 
-fn admit<B>(guard: &Guard, request: &http::Request<B>, policy: Policy) -> Result<Caller, Status> {
+fn admit<B>(
+    guard: &Guard,
+    last: &mut Option<Verified>,
+    request: &http::Request<B>,
+    policy: Policy,
+) -> Result<Caller, Status> {
     let Guard { door, shedder } = guard;
-    let caller = identify(door, request).map_err(status::unauthenticated)?;
+    let caller = match request.headers().get(http::header::AUTHORIZATION) {
+        Some(shown) => door.repeat_partner(shown.as_bytes(), last),
+        None => identify(door, request),
+    };
+    let caller = caller.map_err(status::unauthenticated)?;
     if !caller.role.may(policy.right) {
         let (right, role) = (policy.right, caller.role);
         return Err(status::forbidden(&format!(
@@ -58,6 +67,7 @@ impl<S> Layer<S> for Guard {
         Guarded {
             inner,
             guard: self.clone(),
+            last: None,
         }
     }
 }
@@ -66,6 +76,8 @@ impl<S> Layer<S> for Guard {
 pub struct Guarded<S> {
     inner: S,
     guard: Guard,
+    /// Each connection has its own clone of the service.
+    last: Option<Verified>,
 }
 
 impl<S, Q, B> Service<http::Request<Q>> for Guarded<S>
@@ -83,7 +95,7 @@ where
 
     fn call(&mut self, mut request: http::Request<Q>) -> Self::Future {
         if let Some(policy) = Method::of(request.uri().path()).policy() {
-            match admit(&self.guard, &request, policy) {
+            match admit(&self.guard, &mut self.last, &request, policy) {
                 Ok(caller) => request.extensions_mut().insert(caller),
                 Err(refused) => return Either::Right(ready(Ok(refused.into_http()))),
             };
