@@ -22,9 +22,14 @@ use crate::types::{Entry, EntryPayload, LogId};
 use crate::wire::Append;
 
 /// The longest that a prompt follower's commit waits for entries to travel with.
-const COMMIT_WAIT: Duration = Duration::from_millis(2);
-/// The time between two steps of a spare follower, and so the longest extra wait if another one stalls.
+const COMMIT_WAIT: Duration = Duration::from_millis(8);
+/// The shortest time between two steps of a spare follower. If another one stalls, a commit waits at most twice that.
 const STEP: Duration = Duration::from_millis(8);
+/// How often a step is extended by `STEP` while the others keep committing.
+const EXTENSIONS_MAX: u32 = 4;
+/// The backlog that ends the extensions. It is well below what one request can carry.
+const BACKLOG_ENTRIES: u64 = 64;
+const BACKLOG_BYTES: u64 = 256 << 10;
 /// Steps after which the followers race again, so that the slower one becomes the spare.
 const STEPS_MAX: u32 = 32;
 
@@ -34,19 +39,61 @@ const WORK_BYTES: usize = 256;
 /// The most that one entry counts, so that a seating plan is no load.
 const ENTRY_WORK_MAX: usize = 32;
 /// The pause after which work counts from zero again.
-const PAUSE: Duration = Duration::from_millis(25);
+const PAUSE: Duration = Duration::from_millis(100);
 
 /// The role of the spare follower. A group has one, so the others always make a prompt quorum.
 #[derive(Clone)]
 pub(crate) struct Spare {
     role: Arc<Semaphore>,
+    traffic: Arc<Traffic>,
     busy_work: usize,
+}
+
+/// What the requests for all followers have carried. The spare reads none of its own during a step.
+#[derive(Default)]
+struct Traffic {
+    committed: AtomicU64,
+    bytes: AtomicU64,
+}
+
+/// The current step of a spare follower.
+#[derive(Default)]
+struct Step {
+    extensions: u32,
+    /// The commit index when the step began or was last extended.
+    committed: u64,
+    /// The traffic at which the backlog is worth a request.
+    committed_max: u64,
+    bytes_max: u64,
+}
+
+impl Step {
+    fn begin(traffic: &Traffic) -> Step {
+        let committed = traffic.committed.load(Ordering::Relaxed);
+        Step {
+            extensions: 0,
+            committed,
+            committed_max: committed + BACKLOG_ENTRIES,
+            bytes_max: traffic.bytes.load(Ordering::Relaxed) + BACKLOG_BYTES,
+        }
+    }
+
+    /// Returns whether the step goes on, because the group commits without the spare and the backlog is small.
+    fn extend(&mut self, traffic: &Traffic) -> bool {
+        let before = self.committed;
+        self.committed = traffic.committed.load(Ordering::Relaxed);
+        self.extensions += 1;
+        self.extensions <= EXTENSIONS_MAX
+            && (before + 1..self.committed_max).contains(&self.committed)
+            && traffic.bytes.load(Ordering::Relaxed) < self.bytes_max
+    }
 }
 
 impl Spare {
     pub(crate) fn new(is_always_busy: bool) -> Spare {
         Spare {
             role: Arc::new(Semaphore::new(1)),
+            traffic: Arc::default(),
             busy_work: if is_always_busy { 0 } else { BUSY_WORK },
         }
     }
@@ -66,11 +113,15 @@ fn index(id: Option<LogId>) -> u64 {
     id.map_or(0, |id| id.index)
 }
 
-fn work(entry: &Entry) -> usize {
+fn payload_bytes(entry: &Entry) -> usize {
     match &entry.payload {
-        EntryPayload::Normal(payload) => (1 + payload.0.len() / WORK_BYTES).min(ENTRY_WORK_MAX),
-        _ => 1,
+        EntryPayload::Normal(payload) => payload.0.len(),
+        _ => 0,
     }
+}
+
+fn work(entry: &Entry) -> usize {
+    (1 + payload_bytes(entry) / WORK_BYTES).min(ENTRY_WORK_MAX)
 }
 
 /// The requests for one follower.
@@ -80,6 +131,7 @@ pub(crate) struct Paced<S> {
     spare: Spare,
     role: Option<OwnedSemaphorePermit>,
     steps: u32,
+    step: Step,
     /// The work since the last pause, and the time of the latest entry.
     streak: (usize, Instant),
     /// A request without entries that waits for `timer`.
@@ -96,6 +148,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             spare,
             role: None,
             steps: 0,
+            step: Step::default(),
             streak: (0, Instant::now()),
             commit: None,
             timer: Box::pin(sleep(Duration::ZERO)),
@@ -104,7 +157,11 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
 
     /// Counts a request, and returns whether the group is busy.
     fn note(&mut self, request: &Append) -> bool {
+        let (traffic, committed) = (&self.spare.traffic, index(request.leader_commit));
+        traffic.committed.fetch_max(committed, Ordering::Relaxed);
         if !request.entries.is_empty() {
+            let bytes: usize = request.entries.iter().map(payload_bytes).sum();
+            traffic.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
             let (now, (before, latest)) = (Instant::now(), self.streak);
             let before = if now - latest > PAUSE { 0 } else { before };
             let more = request.entries.iter().map(work).sum();
@@ -127,9 +184,20 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             self.role = role.or_else(|| Arc::clone(&self.spare.role).try_acquire_owned().ok());
         }
         if self.role.is_some() {
+            self.step = Step::begin(&self.spare.traffic);
             self.timer.as_mut().reset(Instant::now() + STEP);
         }
         self.role.is_some()
+    }
+
+    fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        loop {
+            ready!(self.timer.as_mut().poll(cx));
+            if !self.step.extend(&self.spare.traffic) {
+                return Poll::Ready(());
+            }
+            self.timer.as_mut().reset(Instant::now() + STEP);
+        }
     }
 }
 
@@ -139,7 +207,7 @@ impl<S: Stream<Item = Append> + Unpin> Stream for Paced<S> {
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Append>> {
         loop {
             if self.role.is_some() {
-                ready!(self.timer.as_mut().poll(cx));
+                ready!(self.poll_step(cx));
             }
             let role = self.role.take();
             let request = match self.requests.poll_next_unpin(cx) {
@@ -220,7 +288,11 @@ mod tests {
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
         assert!(follower.0.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
-        assert!(tokio::time::timeout(STEP, follower.1.next()).await.is_err());
+        assert!(
+            tokio::time::timeout(PAUSE, follower.1.next())
+                .await
+                .is_err()
+        );
     }
 
     #[tokio::test(start_paused = true)]
@@ -241,6 +313,32 @@ mod tests {
         first.1.acknowledged.reach(Some(id(3)));
         assert_eq!(first.wait(request(3, 4, 3)).await, STEP);
         assert_eq!(first.wait(request(4, 5, 3)).await, Duration::ZERO);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_step_is_extended_while_the_others_commit_small_entries() {
+        for (commits, bytes, steps) in [
+            (9, 100, 1 + EXTENSIONS_MAX),
+            (2, 100, 3),
+            (9, BACKLOG_BYTES as usize, 1),
+        ] {
+            let role = Spare::new(false);
+            let (mut spare, mut prompt) = (Follower::of(&role), Follower::of(&role));
+            spare.wait(request(2, 3, 2)).await;
+            let committing = async {
+                sleep(STEP / 2).await;
+                for prev in 3..3 + commits {
+                    let mut request = request(prev, prev + 1, prev);
+                    request.entries[0].payload =
+                        EntryPayload::Normal(Payload(vec![0; bytes].into()));
+                    prompt.1.acknowledged.reach(Some(id(prev)));
+                    assert_eq!(prompt.wait(request).await, Duration::ZERO);
+                    sleep(STEP).await;
+                }
+            };
+            let (waited, ()) = tokio::join!(spare.wait(request(3, 4, 3)), committing);
+            assert_eq!(waited, STEP * steps);
+        }
     }
 
     #[tokio::test(start_paused = true)]
