@@ -146,6 +146,8 @@ pub enum Mode {
     Stream,
     /// One gRPC call per request.
     Unary,
+    /// The same calls from a minimal client, which uses less CPU time than a gRPC library.
+    UnaryMinimal,
 }
 
 impl Mode {
@@ -153,6 +155,7 @@ impl Mode {
         match self {
             Mode::Stream => "stream",
             Mode::Unary => "unary",
+            Mode::UnaryMinimal => "unary-minimal",
         }
     }
 }
@@ -168,7 +171,7 @@ impl Args {
 
     fn concurrency(&self) -> u32 {
         self.concurrency.unwrap_or(match self.mode {
-            Mode::Unary => 64,
+            Mode::Unary | Mode::UnaryMinimal => 64,
             Mode::Stream if self.workload == Workload::Shop => 64,
             Mode::Stream if self.workload == Workload::Page => 256,
             Mode::Stream if self.pack == 1 => 1024,
@@ -248,6 +251,14 @@ impl Args {
                 "--concurrency {} is too high: a session allows 16,384 requests in flight. \
                  Increase --sessions.",
                 self.concurrency()
+            );
+        }
+        let is_refused = self.overload.is_some() || self.workload == Workload::Soldout;
+        if self.mode == Mode::UnaryMinimal && (is_refused || per_session > unary::CALLS_MAX) {
+            bail!(
+                "--mode unary-minimal cannot measure refusals, or more than {} requests in flight \
+                 per connection. Use --mode unary.",
+                unary::CALLS_MAX
             );
         }
         if let Some(overloaded) = self.overloaded() {

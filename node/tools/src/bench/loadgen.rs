@@ -202,7 +202,13 @@ async fn connect(
         let key = scene.key.clone();
         match args.mode {
             Mode::Stream => tasks.spawn_local(stream::run(seat, channel, key)),
-            Mode::Unary => tasks.spawn_local(unary::run(seat, channel, key)),
+            Mode::Unary => tasks.spawn_local(unary::run(seat, channel, key, None)),
+            Mode::UnaryMinimal => {
+                let io = scene.net.dial(&connection.address).await?;
+                let client = Rc::new(unary::Minimal::new(&connection.address, key.as_bytes()));
+                tasks.spawn_local(Rc::clone(&client).run(io));
+                tasks.spawn_local(unary::run(seat, channel, key, Some(client)))
+            }
         };
     }
     Ok(stocks.into_iter().map(|(_, stock)| stock).collect())

@@ -1,10 +1,14 @@
 //! Load by plain calls: as many workers as calls are outstanding, each a loop of two calls, all of
 //! a connection on one HTTP/2 connection.
 
+mod minimal;
+
 use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::bail;
+use bytes::Bytes;
+use proto::channel::v1 as pb;
 use std::cell::RefCell;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -19,9 +23,16 @@ use crate::load::connect::Bearer;
 use crate::load::keys::Keys;
 use crate::load::unary::{self, Sales, Verdict};
 
+pub use self::minimal::{CALLS_MAX, Minimal};
+
 const RETRY_DELAY: Duration = Duration::from_millis(2);
 
-pub async fn run(seat: Seat, channel: Channel, key: Bearer) -> anyhow::Result<()> {
+pub async fn run(
+    seat: Seat,
+    channel: Channel,
+    key: Bearer,
+    minimal: Option<Rc<Minimal>>,
+) -> anyhow::Result<()> {
     let sales = Sales::new(InterceptedService::new(channel, key));
     let keys = Rc::new(RefCell::new(seat.keys));
     let mut workers = JoinSet::new();
@@ -30,6 +41,7 @@ pub async fn run(seat: Seat, channel: Channel, key: Bearer) -> anyhow::Result<()
             shared: Rc::clone(&seat.shared),
             supply: seat.supply.clone(),
             sales: sales.clone(),
+            minimal: minimal.clone(),
             keys: Rc::clone(&keys),
             slot,
         };
@@ -46,6 +58,7 @@ struct Worker {
     shared: Rc<Shared>,
     supply: Supply,
     sales: Sales,
+    minimal: Option<Rc<Minimal>>,
     keys: Rc<RefCell<Keys>>,
     slot: usize,
 }
@@ -89,8 +102,51 @@ impl Worker {
         (keys.make(), keys.make())
     }
 
+    /// Makes the call with the minimal client, if there is one. Returns the sale's revision if it succeeded.
+    async fn call_minimal(&self, event_id: u64, key: Id, call: &Call) -> Option<u64> {
+        let client = self.minimal.as_ref()?;
+        let bytes = |id: &Id| Bytes::copy_from_slice(id);
+        match call {
+            Call::PlaceHold {
+                hold, buyer, lines, ..
+            } => {
+                let request = pb::PlaceHoldRequest {
+                    event_id,
+                    idempotency_key: bytes(&key),
+                    hold_id: bytes(hold),
+                    buyer: bytes(buyer),
+                    lines: lines.iter().map(unary::line).collect(),
+                    ..Default::default()
+                };
+                Some(client.call(request).await?.revision)
+            }
+            Call::ConfirmHold {
+                hold,
+                order,
+                payment,
+            } => {
+                let request = pb::ConfirmHoldRequest {
+                    event_id,
+                    idempotency_key: bytes(&key),
+                    hold_id: bytes(hold),
+                    order_id: bytes(order),
+                    payment_reference: payment.clone(),
+                };
+                Some(client.call(request).await?.revision)
+            }
+            _ => None,
+        }
+    }
+
     /// Repeats the call until it is decided: whether it was done.
     async fn call(&self, event: u64, key: Id, call: &Call) -> anyhow::Result<bool> {
+        if self.call_minimal(event, key, call).await.is_some() {
+            return Ok(true);
+        }
+        if self.minimal.is_some() {
+            // The generated client repeats the call with the same key, and learns why it failed.
+            self.shared.tally.failure();
+        }
         loop {
             let status = match unary::send(self.sales.clone(), event, key, call).await {
                 Ok(Answer::Done { .. }) => return Ok(true),

@@ -76,6 +76,10 @@ impl Bearer {
     pub fn new(key: &str) -> Result<Bearer, tonic::metadata::errors::InvalidMetadataValue> {
         Ok(Bearer(format!("Bearer {key}").parse()?))
     }
+
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        self.0.as_bytes()
+    }
 }
 
 impl Interceptor for Bearer {
