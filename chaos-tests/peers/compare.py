@@ -7,12 +7,9 @@ Servers keep their data under TMPDIR, which should be on the disk to be measured
 import argparse
 import json
 import os
-import signal
 import sys
-import tempfile
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from pathlib import Path
 
@@ -23,16 +20,8 @@ from etcd import Etcd
 from measure import Figures, Load, System
 from onsale_bench import Onsale
 from postgres import Postgres
-from processes import RunError, first_line
+from rounds import positive, run_script, scratch_folder, warn_if_in_memory
 from table import LABELS, markdown, medians
-
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-
-
-def positive(text: str) -> int:
-    if not text.isdecimal() or int(text) == 0:
-        raise argparse.ArgumentTypeError(f"{text} is not a positive integer")
-    return int(text)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -66,12 +55,6 @@ def find_systems(arguments: argparse.Namespace) -> dict[str, System]:
     return {name: construct() for name, construct in constructors.items() if name in (arguments.only or LABELS)}
 
 
-@contextmanager
-def scratch_folder() -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="onsale-peers-") as folder:
-        yield Path(folder).absolute()
-
-
 def run_rounds(systems: Mapping[str, System], load: Load, rounds: int) -> dict[str, list[Figures]]:
     """Runs one system at a time. Each round starts with the next system."""
     runs: dict[str, list[Figures]] = {name: [] for name in systems}
@@ -87,12 +70,12 @@ def run_rounds(systems: Mapping[str, System], load: Load, rounds: int) -> dict[s
     return runs
 
 
-def compare(arguments: argparse.Namespace) -> None:
+def main() -> None:
+    arguments = parse_arguments()
     systems = find_systems(arguments)
     with scratch_folder() as folder:
         versions = {name: system.version(folder) for name, system in systems.items()}
-        if first_line(["stat", "-f", "-c", "%T", folder], folder) in ("tmpfs", "ramfs"):
-            print(f"warning: {folder.parent} is in memory, where fsync is free; set TMPDIR", file=sys.stderr)
+    warn_if_in_memory()
     load = Load(arguments.seconds, arguments.concurrency)
     runs = run_rounds(systems, load, arguments.rounds)
     results = {name: medians(figures) for name, figures in runs.items()}
@@ -105,22 +88,5 @@ def compare(arguments: argparse.Namespace) -> None:
         arguments.json.write_text(json.dumps(report, indent=2, default=asdict) + "\n")
 
 
-def interrupt(number: int, _frame: object) -> None:
-    """Unwinds the stack, which stops the servers. Further signals cannot cut that short."""
-    for stop_signal in STOP_SIGNALS:
-        signal.signal(stop_signal, signal.SIG_IGN)
-    sys.exit(128 + number)
-
-
-def main() -> None:
-    arguments = parse_arguments()
-    for stop_signal in STOP_SIGNALS:
-        signal.signal(stop_signal, interrupt)
-    try:
-        compare(arguments)
-    except (RunError, OSError) as error:
-        sys.exit(f"error: {error}")
-
-
 if __name__ == "__main__":
-    main()
+    run_script(main)

@@ -1,34 +1,54 @@
 """Three Onsale nodes, started and measured by the program's own `bench`."""
 
+import hashlib
 import json
 import shutil
+from contextlib import AbstractContextManager
 from dataclasses import fields
 from pathlib import Path
 
 from measure import WARMUP_S, Figures, Load
-from processes import TIMEOUT_S, RunError, first_line, started
+from processes import TIMEOUT_S, Child, RunError, first_line, started
+from rounds import Report
+
+
+def executable(program: str) -> Path:
+    found = shutil.which(Path(program).absolute()) or shutil.which(program)
+    if found is None:
+        raise RunError(f"{program} is not an executable program")
+    return Path(found).absolute()
+
+
+def report_of(bench: Child, seconds: int) -> Report:
+    """Waits for `bench` to end, and returns the numbers in its report."""
+    output = bench.output(4 * (seconds + TIMEOUT_S))
+    try:
+        report = {key: value for key, value in json.loads(output).items() if isinstance(value, int | float)}
+    except (ValueError, AttributeError) as error:
+        raise bench.error(f"printed no benchmark report: {error}") from error
+    if not report.get("ops") and not report.get("orders"):
+        raise bench.error("completed no operation")
+    return report
 
 
 class Onsale:
     def __init__(self, program: str) -> None:
-        found = shutil.which(Path(program).absolute()) or shutil.which(program)
-        if found is None:
-            raise RunError(f"{program} is not an executable program")
-        self.program = Path(found).absolute()
+        self.program = executable(program)
 
     def version(self, folder: Path) -> str:
         return first_line([self.program, "--version"], folder).removeprefix("onsale ")
 
+    def sha256(self) -> str:
+        return hashlib.sha256(self.program.read_bytes()).hexdigest()
+
+    def start(self, options: str, seconds: int, folder: Path) -> AbstractContextManager[Child]:
+        common = [f"--seconds={seconds}", f"--warmup={WARMUP_S}", "--json=-"]
+        return started([self.program, "bench", *options.split(), *common], folder)
+
+    def bench(self, options: str, seconds: int, folder: Path) -> Report:
+        with self.start(options, seconds, folder) as bench:
+            return report_of(bench, seconds)
+
     def run(self, load: Load, folder: Path) -> Figures:
-        options = ["--workload=hot", "--mode=unary", f"--concurrency={load.concurrency}"]
-        options += [f"--seconds={load.seconds}", f"--warmup={WARMUP_S}", "--json=-"]
-        with started([self.program, "bench", *options], folder) as bench:
-            output = bench.output(WARMUP_S + load.seconds + TIMEOUT_S)
-        try:
-            report = json.loads(output)
-            figures = Figures(**{field.name: float(report[field.name]) for field in fields(Figures)})
-        except (ValueError, KeyError, TypeError) as error:
-            raise bench.error(f"printed no benchmark report: {error}") from error
-        if figures.ops_per_s == 0:
-            raise bench.error("completed no operation")
-        return figures
+        report = self.bench(f"--workload=hot --mode=unary --concurrency={load.concurrency}", load.seconds, folder)
+        return Figures(**{field.name: report[field.name] for field in fields(Figures)})

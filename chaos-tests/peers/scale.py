@@ -17,8 +17,8 @@ from pathlib import Path
 # Keeps `__pycache__` out of the source tree.
 sys.dont_write_bytecode = True
 
-from compare import positive
 from processes import TIMEOUT_S, RunError, started
+from rounds import positive
 
 # The share of processors and links that a plan may use: above it single seconds are slow.
 HEADROOM = 0.5

@@ -37,4 +37,8 @@ def markdown(results: Mapping[str, Figures], versions: Mapping[str, str]) -> str
                 f"{new.ops_per_s / figures.ops_per_s:.2f}" if new else "",
             ]
         )
+    return markdown_rows(rows)
+
+
+def markdown_rows(rows: Sequence[Sequence[str]]) -> str:
     return "\n".join(f"| {' | '.join(row)} |" for row in rows)
