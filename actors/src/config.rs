@@ -29,7 +29,7 @@ impl Default for Config {
             queue_commands: 65_536,
             batch_commands: 1000,
             batch_bytes: 64 << 10,
-            in_flight: 4,
+            in_flight: 32,
             changes_kept: 65_536,
             journal_bytes: 64 << 20,
             move_pause_max_ms: 2_000,

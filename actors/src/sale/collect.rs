@@ -42,7 +42,9 @@ struct Batch {
 const DOCUMENTS_LEVEL: Level = 2;
 
 /// Commands that make a batch worth a place behind others under way.
-const FULL_COMMANDS: usize = 128;
+const PARTIAL_COMMANDS_MIN: usize = 128;
+/// Behind this many proposals, only full batches follow. Those fill a link with a long round trip.
+const PARTIAL_BATCHES_MAX: usize = 4;
 
 impl Owner {
     pub(super) fn close_batches(&mut self) {
@@ -62,22 +64,33 @@ impl Owner {
         }
     }
 
-    /// Whether what waits is to travel now: at once when nothing is under way, behind others only
-    /// as a full batch. What comes meanwhile makes the next one fuller; a sale that sells little
-    /// then costs its replicas one round for several commands.
+    /// Returns whether the waiting calls should be proposed now. The more proposals are in flight, the larger the next
+    /// must be, because replicas pay much the same for a small batch as for a large one.
     fn may_propose(&self) -> bool {
+        let config = &self.around.config;
         match self.in_flight.len() {
             0 => !self.waiting.is_empty(),
-            under_way => under_way < self.around.config.in_flight && self.fills_a_batch(),
+            in_flight if in_flight >= config.in_flight => false,
+            1..PARTIAL_BATCHES_MAX => self.has_waiting(self.partial_commands_min(), usize::MAX),
+            // A short queue is meant to bound latency, so the pipeline does not outgrow it.
+            in_flight => {
+                in_flight * config.batch_commands < config.queue_commands
+                    && self.has_waiting(config.batch_commands, config.batch_bytes)
+            }
         }
     }
 
-    fn fills_a_batch(&self) -> bool {
-        let full = FULL_COMMANDS.min(self.around.config.batch_commands);
-        let mut commands = 0;
-        self.waiting.iter().any(|waiting| {
-            commands += waiting.calls.call_ids.len();
-            commands >= full
+    fn partial_commands_min(&self) -> usize {
+        PARTIAL_COMMANDS_MIN.min(self.around.config.batch_commands)
+    }
+
+    /// Returns whether the waiting calls reach either amount.
+    fn has_waiting(&self, commands_min: usize, bytes_min: usize) -> bool {
+        let (mut commands, mut bytes) = (0, 0);
+        self.waiting.iter().any(|Waiting { calls, .. }| {
+            commands += calls.call_ids.len();
+            bytes += calls.records.len();
+            commands >= commands_min || bytes >= bytes_min
         })
     }
 

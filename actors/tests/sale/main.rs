@@ -3,6 +3,7 @@
 
 mod archive;
 mod audit_log;
+mod batching;
 mod digests;
 mod failing;
 mod freezing;

@@ -224,7 +224,7 @@ impl Default for SaleConfig {
             queue_commands: 65_536,
             batch_commands: 1000,
             batch_bytes: 64 << 10,
-            in_flight: 4,
+            in_flight: 32,
             changes_kept: 65_536,
             move_pause_max_ms: 2_000,
             move_keep_s: 15,
