@@ -59,6 +59,8 @@ struct Queues<M, N> {
     notes: VecDeque<N>,
     /// Weight of what was left since the bell was last rung for it.
     left: usize,
+    /// The weight that `try_add` queues before it rings. See `wait_for`.
+    awaited_weight: usize,
     /// Somebody waits for room.
     is_awaited: bool,
     is_closed: bool,
@@ -97,6 +99,8 @@ enum Ring {
     Now,
     /// When what was left has become heavy; this weighs so much.
     Later(usize),
+    /// When this weight completes what the actor waits for.
+    WhenEnough(usize),
 }
 
 impl<M, N> Mailbox<M, N> {
@@ -106,6 +110,7 @@ impl<M, N> Mailbox<M, N> {
                 ring: VecDeque::new(),
                 notes: VecDeque::new(),
                 left: 0,
+                awaited_weight: 0,
                 is_awaited: false,
                 is_closed: false,
             }),
@@ -127,6 +132,16 @@ impl<M, N> Mailbox<M, N> {
     /// Queues a message unless the queue is full.
     pub fn try_send(&self, message: M) -> Result<(), Unsent<M>> {
         self.push(message, false, Ring::Now)
+    }
+
+    /// Works like `try_send`, but does not ring while the actor waits for more weight.
+    pub fn try_add(&self, message: M, weight: usize) -> Result<(), Unsent<M>> {
+        self.push(message, false, Ring::WhenEnough(weight))
+    }
+
+    /// Called by the actor: until its next `take`, `try_add` rings only once this weight has been added.
+    pub fn wait_for(&self, weight: usize) {
+        self.lock().awaited_weight = weight;
     }
 
     /// Queues a message, waiting for room. Fails only when the actor has ended.
@@ -200,6 +215,7 @@ impl<M, N> Mailbox<M, N> {
         let mut queues = self.lock();
         std::mem::swap(&mut queues.ring, &mut inbox.ring);
         std::mem::swap(&mut queues.notes, &mut inbox.notes);
+        queues.awaited_weight = 0;
         let is_awaited = std::mem::take(&mut queues.is_awaited);
         drop(queues);
         if is_awaited {
@@ -259,6 +275,10 @@ impl<M, N> Mailbox<M, N> {
         queues.ring.push_back(message);
         let rings = match ring {
             Ring::Now => true,
+            Ring::WhenEnough(weight) => {
+                queues.awaited_weight = queues.awaited_weight.saturating_sub(weight);
+                queues.awaited_weight == 0
+            }
             Ring::Later(weight) => {
                 queues.left += weight;
                 // Under the lock, as `remind` wakes it from its lull.

@@ -229,6 +229,9 @@ async fn answer(mut worker: Worker) {
         while one_round(&mut worker) {
             tokio::task::yield_now().await;
         }
+        if let Some(commands) = worker.owner.commands_awaited() {
+            shared.mailbox.wait_for(commands);
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! in commands and bytes, a few under way at once, no linger.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use cluster::group::Proposed;
@@ -78,6 +79,14 @@ impl Owner {
                     && self.has_waiting(config.batch_commands, config.batch_bytes)
             }
         }
+    }
+
+    /// Returns how many commands must arrive before another batch can follow those in flight. Fewer need not wake the
+    /// actor: the next delivery or alarm does. A sale with a waiting room times each call from its arrival.
+    pub(super) fn commands_awaited(&self) -> Option<usize> {
+        let is_batching = self.in_flight.len() > 0 && self.term.is_some() && !self.has_room();
+        let queued = self.shared.queued.load(Ordering::Relaxed);
+        is_batching.then(|| self.partial_commands_min().saturating_sub(queued))
     }
 
     fn partial_commands_min(&self) -> usize {

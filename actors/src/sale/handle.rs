@@ -78,7 +78,7 @@ impl SaleHandle {
             self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
             return Err(calls);
         }
-        let Err(refused) = self.shared.mailbox.try_send(Message::Calls(calls)) else {
+        let Err(refused) = self.shared.mailbox.try_add(Message::Calls(calls), commands) else {
             return Ok(());
         };
         self.shared.queued.fetch_sub(commands, Ordering::AcqRel);

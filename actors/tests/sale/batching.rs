@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use actors::codec::answer::Answer;
 use actors::faults::Faults;
 use actors::{Config, SaleHandle};
 use domain::rules::SaleRules;
@@ -40,5 +41,22 @@ async fn only_full_batches_deepen_the_pipeline() {
     for (calls, in_flight) in steps {
         submit_holds(&solo, &sale, calls);
         assert_eq!(sale.summary().await.expect("reads").in_flight, in_flight);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn calls_behind_a_proposal_wake_the_actor_only_as_a_batch() {
+    let solo = Solo::start(Config::default(), Faults::default()).await;
+    let sale = solo.open_sale(1, 20, &SaleRules::default()).await;
+    solo.commit(false);
+    let mut callers = Vec::new();
+    for (calls, unread) in [(1, 0), (1, 1), (126, 2), (1, 0), (1, 1)] {
+        callers.push(submit_holds(&solo, &sale, calls));
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        assert_eq!(sale.queued_messages(), unread);
+    }
+    solo.commit(true);
+    for mut answers in callers {
+        assert!(matches!(answers.next().await.1, Answer::Done { .. }));
     }
 }
