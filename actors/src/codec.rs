@@ -5,6 +5,7 @@
 pub mod answer;
 pub mod command;
 pub mod document;
+pub(crate) mod entry;
 pub mod payment;
 pub mod prices;
 pub mod record;

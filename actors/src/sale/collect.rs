@@ -23,6 +23,7 @@ use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
 use crate::codec::answer::{At, FailureReason, put_failed, put_rejected};
 use crate::codec::document;
+use crate::codec::entry::CommandsPart;
 use crate::codec::record::{self, Records};
 use crate::trace::{Stage, Traced, TracedBatch};
 
@@ -257,11 +258,15 @@ impl Owner {
             }
             records
         };
-        let commands = log::Commands {
+        let part = CommandsPart {
+            sale_id: self.id.0,
+            at_ms: self.time.stamp(self.around.clock.now_ms()),
+            proposer: self.around.proposer,
+            proposal,
             count: commands as u32,
-            records: records.into(),
+            records: &records,
         };
-        let entry = self.entry(proposal, log::part::Body::Commands(commands));
+        let entry = part.to_entry();
         self.hand_over(
             InFlight {
                 proposal,

@@ -33,6 +33,7 @@ use super::level::GroupLevel;
 use super::retired::Retired;
 use super::snapshot::{encode_group, part_from_proto};
 use super::{AuditScope, CreateFailure, Sales};
+use crate::codec::entry::CommandsPart;
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
@@ -170,13 +171,9 @@ impl GroupSales {
             body,
         } = part;
         let sale = SaleId(sale_id);
-        // What this node proposed itself, before it was deposed, somebody waits for.
-        let is_awaited = registry.term.is_some() || proposer == self.sales.around.proposer;
         let body = match body {
             Some(log::part::Body::Commands(log::Commands { count, records })) => {
-                if check_kinds(&records).map_err(|why| MachineFault::Unreadable { index, why })? {
-                    self.erased.store(index, Ordering::Release);
-                }
+                self.check_records(index, &records)?;
                 DeliveryBody::Commands { count, records }
             }
             Some(log::part::Body::Document(document)) => {
@@ -212,13 +209,8 @@ impl GroupSales {
                 return Err(MachineFault::Unreadable { index, why });
             }
         };
-        registry.digests.remove(&sale);
-        let Some(handle) = registry.sales.get(&sale) else {
-            // A part for a sale that was never created here is a rejection without anybody to tell.
-            return Ok(());
-        };
         let delivery = Delivery {
-            index: sale_index(registry.copies.of(sale).came_by, index),
+            index,
             at_ms,
             proposer,
             proposal,
@@ -226,9 +218,61 @@ impl GroupSales {
             body,
             committed_at: None,
         };
-        let queued = handle
-            .deliver(delivery, is_awaited, &self.sales.around.active)
-            .await;
+        self.hand_over(registry, sale, delivery).await
+    }
+
+    /// Delivers an entry that has only commands. `parts` borrow from `payload`.
+    async fn deliver_commands(
+        &self,
+        index: u64,
+        payload: &Bytes,
+        parts: Vec<CommandsPart<'_>>,
+    ) -> Result<(), MachineFault> {
+        let mut registry = self.registry.lock().await;
+        for part in parts {
+            self.check_records(index, part.records)?;
+            let delivery = Delivery {
+                index,
+                at_ms: part.at_ms,
+                proposer: part.proposer,
+                proposal: part.proposal,
+                level: self.level.get(),
+                body: DeliveryBody::Commands {
+                    count: part.count,
+                    records: payload.slice_ref(part.records),
+                },
+                committed_at: None,
+            };
+            self.hand_over(&mut registry, SaleId(part.sale_id), delivery)
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn check_records(&self, index: u64, records: &[u8]) -> Result<(), MachineFault> {
+        if check_kinds(records).map_err(|why| MachineFault::Unreadable { index, why })? {
+            self.erased.store(index, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    /// Queues a delivery for its sale, with the group's log index converted to the sale's.
+    async fn hand_over(
+        &self,
+        registry: &mut Registry,
+        sale: SaleId,
+        mut delivery: Delivery,
+    ) -> Result<(), MachineFault> {
+        registry.digests.remove(&sale);
+        let Some(handle) = registry.sales.get(&sale) else {
+            // A part for a sale that was never created here is a rejection without anybody to tell.
+            return Ok(());
+        };
+        let around = &self.sales.around;
+        delivery.index = sale_index(registry.copies.of(sale).came_by, delivery.index);
+        // Callers also wait for what this node proposed before it lost the leadership.
+        let is_awaited = registry.term.is_some() || delivery.proposer == around.proposer;
+        let queued = handle.deliver(delivery, is_awaited, &around.active).await;
         queued.map_err(|_| MachineFault::Stopped)
     }
 
@@ -371,6 +415,9 @@ impl Machine for GroupSales {
             index,
             payload,
         } = entry;
+        if let Some(parts) = CommandsPart::all_of(&payload) {
+            return self.deliver_commands(index, &payload, parts).await;
+        }
         let unreadable = |why: String| MachineFault::Unreadable { index, why };
         let len = payload.len();
         let entry = log::Entry::decode(payload).map_err(|why| unreadable(why.to_string()))?;
