@@ -9,12 +9,12 @@ use openraft::AsyncRuntime;
 use openraft::errors::ClientWriteError;
 use openraft::raft::ClientWriteResult;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Duration, Instant};
+use tokio::time::{Duration, Instant, timeout};
 
 use super::adapter::Adapter;
 use super::handle::Proposal;
 use super::outstanding::{Outstanding, PendingId};
-use super::slots::{Slot, Slots};
+use super::slots::{SMALL_WAIT, Slot, Slots};
 use crate::bugs::{Bug, planted};
 use crate::group::{Leadership, ProposeReply, Proposed};
 use crate::log::Log;
@@ -52,7 +52,9 @@ impl<R: AsyncRuntime> Batcher<R> {
                 }
                 waiting.extend(taken.drain(..));
             }
-            self.gather(&mut waiting, &mut queue, &mut slot).await;
+            let gathering = self.gather(&mut waiting, &mut queue, &mut slot);
+            // What was gathered stays in `waiting` when the time is up.
+            timeout(SMALL_WAIT, gathering).await.ok();
             self.refuse_stale(&mut waiting);
             self.refuse_without_room(&mut waiting);
             self.refuse_too_large(&mut waiting);

@@ -1,16 +1,19 @@
 //! How many entries of a group are under way at once. Full entries fill the pipeline; small ones
 //! wait for each other, because an entry costs nearly the same whether it carries ten commands or
 //! a thousand, and what waits meanwhile makes the next one fuller. Nothing lingers by the clock: a
-//! lone proposal finds a free slot.
+//! lone proposal finds a free slot. The wait is limited, so that distant followers do not cost a call two round trips.
 
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Duration;
 
 /// Small entries under way at once: one on its way while the next one's disk writes begin.
 const SMALL_AT_ONCE: usize = 2;
 /// An entry of so many bytes is full enough not to wait: some 200 commands.
 const SMALL_BYTES: usize = 16 << 10;
+/// The longest that a small entry waits for other small ones.
+pub(super) const SMALL_WAIT: Duration = Duration::from_millis(5);
 
 pub(super) struct Slots {
     all: Arc<Semaphore>,

@@ -121,3 +121,22 @@ fn a_cut_off_follower_does_not_disturb_and_catches_up() {
     stage.until_all_have(1, &[1, 2, 3]);
     assert_eq!(handle.leadership().term, term, "no election was forced");
 }
+
+#[test]
+fn small_entries_start_without_waiting_for_a_commit() {
+    let stage = Stage::new(3, |config| {
+        config.sale_groups = 1;
+        config.election_min_ms = 1_500;
+        config.election_max_ms = 2_000;
+    });
+    stage.commit(1, 1);
+    let leader = stage.leader(1);
+    let handle = stage.node(leader).cluster.group(1).expect("a replica");
+    stage.wires.isolate(&address(leader));
+    let entries = |stage: &Stage| stage.metric(leader, "onsale_raft_entries_total", Some(1));
+    for number in 2..6 {
+        let before = entries(&stage);
+        let _reply = propose(handle.as_ref(), number);
+        stage.until("the entry starts", |stage| entries(stage) > before);
+    }
+}

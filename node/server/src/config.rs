@@ -171,7 +171,7 @@ impl Default for RaftConfig {
             election_max_ms: 1500,
             keep_entries: 2000,
             snapshot_after_mib: 256,
-            in_flight_entries: 8,
+            in_flight_entries: 32,
             entry_bytes_max: 1 << 20,
             digest_entries: 256,
         }
