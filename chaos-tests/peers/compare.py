@@ -45,6 +45,7 @@ def find_systems(arguments: argparse.Namespace) -> dict[str, System]:
     """Locates all programs first, so that a missing one is reported before anything runs."""
     constructors: dict[str, Callable[[], System]] = {
         "new": lambda: Onsale(arguments.new),
+        "new-minimal": lambda: Onsale(arguments.new, "unary-minimal"),
         "old": lambda: Onsale(arguments.old),
         "postgresql": Postgres,
         "postgresql-standby": lambda: Postgres(has_standby=True),

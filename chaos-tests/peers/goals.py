@@ -28,6 +28,7 @@ from table import markdown_rows
 
 OUTSTANDING = 64
 BENCH = {
+    "minimal": f"--workload=hot --mode=unary-minimal --concurrency={OUTSTANDING} --threads=1",
     "unary": f"--workload=hot --mode=unary --concurrency={OUTSTANDING} --threads=1",
     "threads": f"--workload=hot --mode=unary --concurrency={OUTSTANDING} --threads=2",
     "lone": network.LOADS["lone"],
@@ -134,11 +135,12 @@ def main() -> None:
         raise RunError("--skip leaves no row to measure")
     builds = ["new"] if arguments.brief else ["new", "old"]
     names = {figure.run.format(build) for row in rows for figure in row.figures() for build in builds}
+    names.discard("old minimal")  # Release 0.2.0 has no such client.
     ordered = sorted(names, key=lambda name: (ORDER.index(name.split()[-1]), name))
     programs = {build: Onsale(getattr(arguments, build)).sha256() for build in ("new", "old")}
     rounds = Rounds(arguments, **programs, kills=arguments.kills, idle_seconds=arguments.idle_seconds)
     runs = rounds.run({name: measurement(name, arguments) for name in ordered})
-    rounds.save(medians={row.name: {build: median(row.values(runs, build)) for build in builds} for row in rows})
+    rounds.save(medians={row.name: row.medians(runs) for row in rows})
     print(rounds.caption(), markdown(rows, runs), sep="\n", flush=True)
     if arguments.check:
         check(rows, runs)

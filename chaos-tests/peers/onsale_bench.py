@@ -32,7 +32,8 @@ def report_of(bench: Child, seconds: int) -> Report:
 
 
 class Onsale:
-    def __init__(self, program: str) -> None:
+    def __init__(self, program: str, mode: str = "unary") -> None:
+        self.mode = mode
         self.program = executable(program)
 
     def version(self, folder: Path) -> str:
@@ -50,5 +51,5 @@ class Onsale:
             return report_of(bench, seconds)
 
     def run(self, load: Load, folder: Path) -> Figures:
-        report = self.bench(f"--workload=hot --mode=unary --concurrency={load.concurrency}", load.seconds, folder)
+        report = self.bench(f"--workload=hot --mode={self.mode} --concurrency={load.concurrency}", load.seconds, folder)
         return Figures(**{field.name: report[field.name] for field in fields(Figures)})

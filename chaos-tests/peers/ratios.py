@@ -1,6 +1,7 @@
 """The rows of the table that `goals.py` prints, with their goals and the limits that `.ci/full/speed` enforces."""
 
 from dataclasses import dataclass
+from statistics import median
 from typing import NamedTuple
 
 from rounds import Runs
@@ -8,6 +9,7 @@ from rounds import Runs
 # The goal and the limit of each row. A limit is the measured median with a margin for noise.
 AT_LEAST = {
     "postgresql": (3, 3),
+    "minimal": (None, 3),
     "standby": (None, 3),
     "unary": (None, 1),
     "threads": (1, 1),
@@ -56,6 +58,9 @@ class Row:
             return [value / divisor for value, divisor in zip(values, self.divisor.values(runs, build))]
         return values
 
+    def medians(self, runs: Runs) -> dict[str, float]:
+        return {build: median(values) for build in ("old", "new") if (values := self.values(runs, build))}
+
     def bounds(self) -> tuple[float | None, float]:
         return AT_LEAST.get(self.name) or AT_MOST[self.name]
 
@@ -72,6 +77,12 @@ def against_old(run: str, key: str = "ops_per_s") -> tuple[Figure, Figure]:
 
 ROWS = (
     Row("postgresql", "Unary operations/s ÷ one PostgreSQL node", Figure("{} unary"), Figure("postgresql")),
+    Row(
+        "minimal",
+        "Unary operations/s, minimal client ÷ one PostgreSQL node",
+        Figure("{} minimal"),
+        Figure("postgresql"),
+    ),
     Row("standby", "Unary operations/s ÷ PostgreSQL with a standby", Figure("{} unary"), Figure("standby")),
     Row("unary", "Unary operations/s ÷ OLD", *against_old("unary")),
     Row("threads", "Unary operations/s, two threads ÷ one", Figure("{} threads"), Figure("{} unary")),

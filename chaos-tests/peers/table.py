@@ -8,6 +8,7 @@ from measure import Figures
 
 LABELS = {
     "new": "Onsale NEW, 3 nodes",
+    "new-minimal": "Onsale NEW, 3 nodes, minimal client",
     "old": "Onsale OLD, 3 nodes",
     "postgresql": "PostgreSQL, 1 node",
     "postgresql-standby": "PostgreSQL, synchronous standby",
