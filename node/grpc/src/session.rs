@@ -126,9 +126,51 @@ pub struct Session {
 }
 
 impl Session {
+    fn poll_response(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<SessionResponse, Status>>> {
+        loop {
+            if let Poll::Ready(response) = self.replies.poll_message(cx) {
+                return Poll::Ready(Some(Ok(response)));
+            }
+            if !self.reading {
+                if !self.replies.is_idle() {
+                    return Poll::Pending;
+                }
+                let end = self.end.take();
+                let code = end.as_ref().map_or(Code::Ok, Status::code);
+                self.counted.ended(code);
+                return Poll::Ready(end.map(Err));
+            }
+            if let Poll::Ready(status) = self.ending.as_mut().poll(cx) {
+                self.stop_reading(Some(status));
+                continue;
+            }
+            if self.poll_pace(cx).is_pending() {
+                return Poll::Pending;
+            }
+            match Pin::new(&mut self.requests).poll_next(cx) {
+                Poll::Ready(Some(Ok(request))) => match self.take(request) {
+                    Ok(None) => {}
+                    Ok(Some(response)) => return Poll::Ready(Some(Ok(response))),
+                    Err(status) => self.stop_reading(Some(status)),
+                },
+                Poll::Ready(Some(Err(told))) => {
+                    let bytes_max = self.partners.config.message_bytes_max;
+                    let reasoned = status::of_transport(&told, bytes_max);
+                    self.stop_reading(Some(reasoned.unwrap_or(told)));
+                }
+                Poll::Ready(None) => self.stop_reading(None),
+                Poll::Pending => return Poll::Pending,
+            }
+        }
+    }
+
     fn stop_reading(&mut self, end: Option<Status>) {
         self.reading = false;
         self.traced = None;
+        self.submit_gathered();
         self.end = self.end.take().or(end);
     }
 
@@ -141,7 +183,11 @@ impl Session {
         self.splitter.follow_level(level);
         self.splitter.follow_shedder(&self.partners.shedder);
         let tracer = &self.partners.tracer;
-        self.traced = tracer.message("session_message", self.asked.as_ref());
+        let traced = tracer.message("session_message", self.asked.as_ref());
+        if traced.is_some() || !calls.is_empty() {
+            self.submit_gathered();
+        }
+        self.traced = traced;
         let mut response = SessionResponse::default();
         if !calls.is_empty() {
             self.take_nested(calls);
@@ -164,7 +210,8 @@ impl Session {
 
     fn take_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
         let busy_ms = self.partners.config.busy_retry_ms;
-        let mut admitted = self.replies.room();
+        let gathered = self.splitter.collected();
+        let mut admitted = self.replies.room().saturating_sub(gathered);
         let mut wait_ms = busy_ms;
         if self.partners.limit.is_on() {
             let calls = split::count(packed);
@@ -173,14 +220,23 @@ impl Session {
                 wait_ms = millis(over.retry_after);
             }
         }
-        self.splitter
-            .packed(packed, admitted, wait_ms)
-            .map_err(|cut_off| {
-                let violation = FieldViolation::new("packed", cut_off.to_string());
-                status::bad_request(vec![violation])
-            })?;
-        self.submit(false, None);
+        if let Err(cut_off) = self.splitter.packed(packed, admitted, wait_ms) {
+            self.splitter.truncate(gathered);
+            let violation = FieldViolation::new("packed", cut_off.to_string());
+            return Err(status::bad_request(vec![violation]));
+        }
+        if self.traced.is_some() || !self.splitter.is_scattered() {
+            self.submit(false, None);
+        }
         Ok(())
+    }
+
+    /// Submits the packed calls that were kept so that messages which had already arrived could join them. A sale's
+    /// calls travel together, at a cost that hardly depends on their number.
+    fn submit_gathered(&mut self) {
+        if self.splitter.collected() > 0 {
+            self.submit(false, None);
+        }
     }
 
     fn take_nested(&mut self, calls: Vec<SessionCall>) {
@@ -479,41 +535,8 @@ impl Stream for Session {
     type Item = Result<SessionResponse, Status>;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        let this = &mut *self;
-        loop {
-            if let Poll::Ready(response) = this.replies.poll_message(cx) {
-                return Poll::Ready(Some(Ok(response)));
-            }
-            if !this.reading {
-                if !this.replies.is_idle() {
-                    return Poll::Pending;
-                }
-                let end = this.end.take();
-                let code = end.as_ref().map_or(Code::Ok, Status::code);
-                this.counted.ended(code);
-                return Poll::Ready(end.map(Err));
-            }
-            if let Poll::Ready(status) = this.ending.as_mut().poll(cx) {
-                this.stop_reading(Some(status));
-                continue;
-            }
-            if this.poll_pace(cx).is_pending() {
-                return Poll::Pending;
-            }
-            match Pin::new(&mut this.requests).poll_next(cx) {
-                Poll::Ready(Some(Ok(request))) => match this.take(request) {
-                    Ok(None) => {}
-                    Ok(Some(response)) => return Poll::Ready(Some(Ok(response))),
-                    Err(status) => this.stop_reading(Some(status)),
-                },
-                Poll::Ready(Some(Err(told))) => {
-                    let bytes_max = this.partners.config.message_bytes_max;
-                    let reasoned = status::of_transport(&told, bytes_max);
-                    this.stop_reading(Some(reasoned.unwrap_or(told)));
-                }
-                Poll::Ready(None) => this.stop_reading(None),
-                Poll::Pending => return Poll::Pending,
-            }
-        }
+        let polled = self.poll_response(cx);
+        self.submit_gathered();
+        polled
     }
 }

@@ -29,6 +29,9 @@ use crate::policy;
 pub const CALL_HEADER_LEN: usize = 32;
 /// Up to here a slot is found by looking through them; beyond, by a map.
 const FEW: usize = 8;
+/// Another message may join the collected calls only below these sizes: for any one sale, and for all.
+const GATHERED_SALE_BYTES: usize = 4 << 10;
+const GATHERED_BYTES: usize = 256 << 10;
 
 /// Records for one sale and the ids of their calls.
 #[derive(Debug)]
@@ -146,6 +149,34 @@ impl Splitter {
             }
         }
         Ok(taken)
+    }
+
+    /// Returns the number of calls that wait for `take_sales`.
+    pub fn collected(&self) -> usize {
+        self.items.len()
+    }
+
+    /// Returns whether the collected calls are spread so thinly over sales that the next message should join them.
+    pub fn is_scattered(&self) -> bool {
+        self.slots.len() > FEW
+            && self.records.len() < GATHERED_BYTES
+            && self
+                .slots
+                .iter()
+                .all(|slot| slot.records_len < GATHERED_SALE_BYTES)
+    }
+
+    /// Keeps only the first `calls` of those collected.
+    pub fn truncate(&mut self, calls: usize) {
+        for item in self.items.drain(calls..) {
+            let slot = &mut self.slots[item.slot];
+            slot.calls -= 1;
+            slot.records_len -= item.len;
+            self.records.truncate(self.records.len() - item.len);
+        }
+        while let Some(slot) = self.slots.pop_if(|slot| slot.calls == 0) {
+            self.places.remove(&slot.sale);
+        }
     }
 
     /// Adds one record made elsewhere.
@@ -298,28 +329,27 @@ impl Splitter {
     /// The sale's slot. Most messages are for one sale, and a call's sale mostly that of the call
     /// before.
     fn place(&mut self, sale: u64) -> usize {
-        let found = if self.slots.len() <= FEW {
-            self.slots.iter().rposition(|slot| slot.sale == sale)
+        let next = self.slots.len();
+        let place = if next <= FEW {
+            self.slots
+                .iter()
+                .rposition(|slot| slot.sale == sale)
+                .unwrap_or(next)
         } else {
-            self.places.get(&sale).copied()
+            *self.places.entry(sale).or_insert(next)
         };
-        found.unwrap_or_else(|| {
-            let place = self.slots.len();
+        if place == next {
             self.slots.push(Slot {
                 sale,
                 records_len: 0,
                 calls: 0,
             });
             if place == FEW {
-                self.places = (0..)
-                    .zip(&self.slots)
-                    .map(|(at, slot)| (slot.sale, at))
-                    .collect();
-            } else if place > FEW {
-                self.places.insert(sale, place);
+                self.places
+                    .extend(self.slots.iter().map(|slot| slot.sale).zip(0..));
             }
-            place
-        })
+        }
+        place
     }
 }
 

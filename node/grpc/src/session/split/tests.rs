@@ -82,6 +82,28 @@ fn calls_of_many_sales_are_kept_apart_and_in_sequence() {
 }
 
 #[test]
+fn scattered_messages_merge_without_one_that_is_withdrawn() {
+    let message = |sales: u32| -> Vec<u8> {
+        (0..sales)
+            .flat_map(|sale| release(sale, sale.into()))
+            .collect()
+    };
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    for sales in [20, 20, 30] {
+        splitter.packed(&message(sales), 100, 50).expect("whole");
+        assert!(splitter.is_scattered());
+    }
+    splitter.truncate(40);
+    let counts = |it: &ForSale| (it.call_ids.len(), Records::new(&it.records).count());
+    let taken: Vec<_> = splitter.take_sales().iter().map(counts).collect();
+    assert_eq!(taken, [(2, 2); 20]);
+    for message in [message(1).repeat(100), message(20)] {
+        splitter.packed(&message, 100, 50).expect("whole");
+        assert!(!splitter.is_scattered(), "one sale has a batch already");
+    }
+}
+
+#[test]
 fn a_malformed_call_is_answered_and_the_next_goes_on() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let mut reserved = release(3, 1);
