@@ -25,6 +25,7 @@ pub(crate) type Outcome = Result<Arc<Map>, MapRejection>;
 /// The published map, shared by the machine and its readers.
 pub(crate) struct Published {
     map: ArcSwap<Map>,
+    previous: Mutex<Option<Previous>>,
     /// Grows before the map of the same entry is published.
     trail: Mutex<Trail>,
     version: watch::Sender<u64>,
@@ -33,10 +34,17 @@ pub(crate) struct Published {
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<Outcome>>>,
 }
 
+/// The version before the published one, and the changes between the two.
+struct Previous {
+    map: Arc<Map>,
+    changes: Vec<Change>,
+}
+
 impl Published {
     pub(crate) fn new(level: Reached) -> Arc<Self> {
         Arc::new(Published {
             map: ArcSwap::default(),
+            previous: Mutex::default(),
             trail: Mutex::default(),
             version: watch::Sender::new(0),
             level,
@@ -66,10 +74,34 @@ impl Published {
         self.lock().remove(&id);
     }
 
-    fn publish(&self, map: Map) -> Arc<Map> {
+    /// Returns a copy of the published map. Unless a reader still holds the previous version, that one is brought up to
+    /// date, so the cost does not depend on the map's size.
+    fn draft(&self) -> Map {
+        let previous = self.previous().take();
+        if let Some(Previous { map, changes }) = previous
+            && let Some(mut map) = Arc::into_inner(map)
+        {
+            for change in &changes {
+                let _same_outcome = map.apply(change);
+            }
+            return map;
+        }
+        Map::clone(&self.map())
+    }
+
+    fn previous(&self) -> std::sync::MutexGuard<'_, Option<Previous>> {
+        self.previous.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// `changes` lead from the published map to this one. A map from a snapshot has none.
+    fn publish(&self, map: Map, changes: Option<Vec<Change>>) -> Arc<Map> {
         self.level.reach(map.log_level());
         let map = Arc::new(map);
-        self.map.store(map.clone());
+        let before = self.map.swap(map.clone());
+        *self.previous() = changes.map(|changes| Previous {
+            map: before,
+            changes,
+        });
         self.version.send_replace(map.version);
         map
     }
@@ -111,7 +143,12 @@ impl Machine for RootMachine {
                 level::read(Some(raise)).map_err(|later| unreadable(later.to_string()))?;
             }
         }
-        let mut map = Map::clone(&self.published.map());
+        let mut map = self.published.draft();
+        let applied = changes
+            .changes
+            .iter()
+            .filter_map(|it| it.change.clone())
+            .collect();
         let mut outcomes = Vec::with_capacity(changes.changes.len());
         for change in changes.changes {
             let id = (change.proposer, change.proposal);
@@ -122,7 +159,7 @@ impl Machine for RootMachine {
             self.published.trail().apply(change, outcome);
             outcomes.push((id, outcome));
         }
-        let map = self.published.publish(map);
+        let map = self.published.publish(map, Some(applied));
         let mut waiting = self.published.lock();
         for (id, outcome) in outcomes {
             if let Some(proposer) = waiting.remove(&id) {
@@ -150,7 +187,7 @@ impl Machine for RootMachine {
         *self.published.trail() = trail;
         // Dropped channels tell the proposers that the outcome is unknown.
         self.published.lock().clear();
-        self.published.publish(map);
+        self.published.publish(map, None);
         Ok(())
     }
 
@@ -172,4 +209,70 @@ impl Machine for RootMachine {
 
     /// The map has no leader's part: who changes it asks the group.
     async fn lead(&self, _term: Option<Term>) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::log::v1::{MapChange, NodeState, PutNode, RemoveSale};
+
+    use super::*;
+
+    /// Delivers a new node and a rejected change, and checks the published map against `expected`.
+    async fn add_node(machine: &RootMachine, expected: &mut Map, node_id: u64) {
+        let put = Change::PutNode(PutNode {
+            node_id,
+            peer_address: format!("peer-{node_id}"),
+            partner_address: format!("partner-{node_id}"),
+            http_address: format!("http-{node_id}"),
+            state: NodeState::Active.into(),
+        });
+        expected.apply(&put).unwrap();
+        let changes = [put, Change::RemoveSale(RemoveSale::default())].map(|change| MapChange {
+            change: Some(change),
+            ..MapChange::default()
+        });
+        let entry = MapEntry {
+            changes: changes.into(),
+        };
+        let committed = Committed {
+            group: 0,
+            term: 1,
+            index: node_id,
+            payload: entry.encode_to_vec().into(),
+        };
+        machine.deliver(committed).await.unwrap();
+        assert_eq!(*machine.published.map(), *expected);
+    }
+
+    #[tokio::test]
+    async fn changes_reuse_the_previous_version() {
+        let machine = RootMachine::new(Published::new(Reached::default()));
+        let mut expected = Map::default();
+        // A clone would lose this capacity.
+        let marked = Map {
+            pass_keys: Vec::with_capacity(1),
+            ..Map::default()
+        };
+        machine.published.publish(marked, None);
+        for node in 1..=6 {
+            add_node(&machine, &mut expected, node).await;
+        }
+        assert!(machine.published.map().pass_keys.capacity() > 0);
+    }
+
+    #[tokio::test]
+    async fn held_and_restored_versions_stay_correct() {
+        let machine = RootMachine::new(Published::new(Reached::default()));
+        let mut expected = Map::default();
+        add_node(&machine, &mut expected, 1).await;
+        let (held, mut earlier) = (machine.published.map(), expected.clone());
+        for node in 2..=5 {
+            add_node(&machine, &mut expected, node).await;
+        }
+        assert_eq!(*held, earlier);
+        machine.restore(held.encode()).await.unwrap();
+        for node in 6..=8 {
+            add_node(&machine, &mut earlier, node).await;
+        }
+    }
 }

@@ -5,11 +5,12 @@
 
 mod blueprint;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use actors::sale::FreezeState;
 use cluster::group::Proposed;
-use cluster::map::{MapRejection, SaleEntry, SaleState};
+use cluster::map::{Map, MapRejection, SaleEntry, SaleState};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
 use domain::command::Command;
@@ -175,20 +176,12 @@ impl Admin {
     /// The sale's entry in the map, there before or made now.
     async fn reserve(&self, sale_id: u64, event: &NewEvent) -> Answer<SaleEntry> {
         let cluster = &self.parts.cluster;
-        let map = cluster.map();
-        let entry = match map.sales.get(&sale_id) {
-            Some(known) => known.clone(),
+        // A map that is held across changes has to be copied.
+        let known = cluster.map().sales.get(&sale_id).cloned();
+        let entry = match known {
+            Some(known) => known,
             None => {
-                let sales_of = |group: GroupId| {
-                    let sales = map.sales.values();
-                    sales.filter(|sale| sale.group == group).count()
-                };
-                let least = map
-                    .groups
-                    .keys()
-                    .copied()
-                    .min_by_key(|group| sales_of(*group));
-                let group = least.ok_or_else(|| {
+                let group = emptiest_group(&cluster.map()).ok_or_else(|| {
                     Problem::new(
                         Reason::NotReady,
                         "the cluster has no sale groups yet. Try again shortly",
@@ -218,6 +211,17 @@ impl Admin {
         }
         Ok(entry)
     }
+}
+
+fn emptiest_group(map: &Map) -> Option<GroupId> {
+    let mut counts = BTreeMap::<GroupId, usize>::new();
+    for sale in map.sales.values() {
+        *counts.entry(sale.group).or_default() += 1;
+    }
+    map.groups
+        .keys()
+        .copied()
+        .min_by_key(|group| counts.get(group).copied())
 }
 
 fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
