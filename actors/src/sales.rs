@@ -141,6 +141,11 @@ impl Sales {
         self.here.read().ok()?.get(sale).cloned()
     }
 
+    /// Returns the IDs of this node's sales in order, without touching the sales.
+    pub fn ids(&self) -> Vec<SaleId> {
+        self.here.read().map(|here| here.ids()).unwrap_or_default()
+    }
+
     /// All sales of this node.
     pub fn all(&self) -> Vec<SaleHandle> {
         self.here
@@ -186,7 +191,13 @@ impl Sales {
     /// Puts those finished sales to rest that nothing has needed since the last call, one after the other. `starts_at_ms`
     /// returns an event's start as the cluster map has it, or 0.
     pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
-        for sale in self.all() {
+        self.archive_finished(&self.ids(), starts_at_ms).await;
+    }
+
+    /// Works like `put_to_rest`, for these sales only.
+    pub async fn archive_finished(&self, ids: &[SaleId], starts_at_ms: impl Fn(SaleId) -> u64) {
+        for id in ids {
+            let Some(sale) = self.get(*id) else { continue };
             if let Some(candidate) = sale.drowse(starts_at_ms(sale.id())).await
                 && let Some(Some(archived)) = self
                     .background()

@@ -33,6 +33,10 @@ impl Here {
             .filter_map(|copies| Some(&copies.last()?.handle))
     }
 
+    pub fn ids(&self) -> Vec<SaleId> {
+        self.0.keys().copied().collect()
+    }
+
     pub fn add(&mut self, handle: SaleHandle, came_by: u32) {
         let (copies, group) = (self.0.entry(handle.id()).or_default(), handle.group());
         copies.retain(|copy| copy.group != group);

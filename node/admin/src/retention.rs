@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use actors::SaleHandle;
 use domain::Sale;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
@@ -26,14 +27,19 @@ impl Admin {
             tokio::time::sleep(every).await;
             for sale in self.parts.place.sales.all() {
                 let event_id = sale.id().0;
-                let leads = self.parts.cluster.ready() && self.leading_replica(event_id).is_ok();
-                if leads
-                    && let Err(Refusal::Problem(problem)) = self.resume_rebookings(event_id).await
+                let cluster = &self.parts.cluster;
+                if cluster.leader(sale.group()) != Some(cluster.node_id())
+                    || matches!(self.needs_retention(&sale).await, Ok(false))
+                    || !cluster.ready()
+                    || self.leading_replica(event_id).is_err()
                 {
+                    continue;
+                }
+                if let Err(Refusal::Problem(problem)) = self.resume_rebookings(event_id).await {
                     let why = problem.detail;
                     tracing::warn!(target: LOG_TARGET, event_id, why, "cannot finish interrupted exchanges yet");
                 }
-                if leads && let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
+                if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
                     let why = problem.detail;
                     tracing::warn!(
                         target: LOG_TARGET,
@@ -46,14 +52,29 @@ impl Admin {
         }
     }
 
+    /// Returns whether any step of the round may have work. Most sales have none, and are woken only for this.
+    async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
+        let starts_at_ms = self
+            .entry(replica.id().0)?
+            .starts_at_ms
+            .try_into()
+            .unwrap_or(0);
+        let read = move |sale: &Sale, now_ms| {
+            has_overdue_data(sale, starts_at_ms, now_ms)
+                || sale.vault().has_checkouts()
+                || !sale.desk().rebookings.is_empty()
+        };
+        let now_ms = self.now_ms();
+        let noted = move |noted: &ArchiveNote| Some(noted.expiries.are_due(starts_at_ms, now_ms));
+        let needs = replica.read_or_note(read, noted).await;
+        needs.map_err(|failure| self.read_failed(failure))
+    }
+
     async fn expire(&self, event_id: u64) -> Answer<()> {
         for _ in 0..PIECES_MAX {
             let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
             let replica = self.leading_replica(event_id)?;
-            let is_due = move |sale: &Sale, now_ms| {
-                let ends_ms = sale.ends_ms(starts_at_ms);
-                sale.vault().overdue(ends_ms, now_ms).next().is_some()
-            };
+            let is_due = move |sale: &Sale, now_ms| has_overdue_data(sale, starts_at_ms, now_ms);
             // The note can only say no: the sale's own time decides.
             let now_ms = self.now_ms();
             let noted = move |noted: &ArchiveNote| {
@@ -91,4 +112,9 @@ impl Admin {
         }
         Ok(())
     }
+}
+
+fn has_overdue_data(sale: &Sale, starts_at_ms: u64, now_ms: u64) -> bool {
+    let ends_ms = sale.ends_ms(starts_at_ms);
+    sale.vault().overdue(ends_ms, now_ms).next().is_some()
 }

@@ -4,12 +4,12 @@
 //! Creating or changing an event does this before it answers. A background task covers events from before log level 3,
 //! restored events, and changes that were interrupted.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::level::Level;
 use cluster::map::{SaleEntry, SaleState};
+use cluster::types::GroupId;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::policy::Policy;
@@ -172,16 +172,23 @@ impl Admin {
     /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
     pub async fn keep_schedules(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
-        let (mut version, mut synced) = (cluster.map_version(), BTreeMap::new());
+        let mut version = cluster.map_version();
+        // The schedules that sales have, by ID, and the map version and groups for which that list is complete.
+        let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
         loop {
             sleep(PAUSE_MIN).await;
-            let before = std::mem::take(&mut synced);
-            if cluster.ready() && self.must_have_reached(LEVEL).is_ok() {
-                for (event_id, schedule) in self.led_schedules() {
-                    if before.get(&event_id) == Some(&schedule)
+            let current = (cluster.map().version, self.scheduled_groups());
+            if complete_for.as_ref() != Some(&current) {
+                let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
+                complete_for = Some(current);
+                for (event_id, schedule) in wanted {
+                    let known = before.binary_search_by_key(&event_id, |(id, _)| *id);
+                    if known.is_ok_and(|at| before[at].1 == schedule)
                         || self.repair_schedule(event_id).await.is_ok()
                     {
-                        synced.insert(event_id, schedule);
+                        synced.push((event_id, schedule));
+                    } else {
+                        complete_for = None;
                     }
                 }
             }
@@ -191,13 +198,20 @@ impl Admin {
         }
     }
 
-    fn led_schedules(&self) -> Vec<(u64, Schedule)> {
+    /// Returns the groups that this node leads, or none while it cannot set schedules.
+    fn scheduled_groups(&self) -> Vec<GroupId> {
         let cluster = &self.parts.cluster;
-        let map = cluster.map();
-        let led = map.sales.values().filter(|entry| {
-            entry.state != SaleState::Reserved
-                && cluster.leader(entry.group) == Some(cluster.node_id())
-        });
+        let is_able = cluster.ready() && self.must_have_reached(LEVEL).is_ok();
+        let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
+        cluster.map().groups.keys().copied().filter(leads).collect()
+    }
+
+    fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
+        let map = self.parts.cluster.map();
+        let led = map
+            .sales
+            .values()
+            .filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
         led.map(|entry| (entry.sale_id, schedule_of(entry)))
             .collect()
     }

@@ -22,8 +22,10 @@ use self::vault::VaultNote;
 use crate::attention::Counts;
 use crate::summary::SaleSummary;
 
-/// The longest time between two rounds. An event that was loaded for a read leaves memory again within two.
+/// The longest time between two rounds. An event that was loaded for a read leaves memory again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
+/// A visit wakes a sale, so more sales than this take turns.
+const SALES_PER_ROUND: usize = 1_000;
 /// The life of a note whose figures still change with time.
 const NOTE_LIFE_MS: u64 = 3_600_000;
 /// What has not changed in this time never will.
@@ -93,13 +95,19 @@ impl Archive for DirectoryArchive {
 
 /// Puts finished sales to rest for as long as there are sales. A rush has the processors first.
 pub async fn go_rounds(sales: Weak<Sales>, cluster: Cluster, rest_after: Duration) {
+    let mut unvisited = Vec::new();
     loop {
         tokio::time::sleep(rest_after.min(ROUND_MAX)).await;
         let Some(sales) = sales.upgrade() else { return };
         if !sales.rush().is_on() {
-            let map = cluster.map();
-            let start = |id| map.sales.get(&id)?.starts_at_ms.try_into().ok();
-            sales.put_to_rest(|sale| start(sale.0).unwrap_or(0)).await;
+            if unvisited.is_empty() {
+                unvisited = sales.ids();
+            }
+            let ids = unvisited.split_off(unvisited.len().saturating_sub(SALES_PER_ROUND));
+            let start = |id| cluster.map().sales.get(&id)?.starts_at_ms.try_into().ok();
+            sales
+                .archive_finished(&ids, |sale| start(sale.0).unwrap_or(0))
+                .await;
         }
     }
 }

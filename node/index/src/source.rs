@@ -31,7 +31,7 @@ pub struct SaleActors<F> {
 #[async_trait]
 impl<F: Fn() -> bool + Send + Sync + 'static> Source for SaleActors<F> {
     fn sales(&self) -> Option<Vec<SaleId>> {
-        (self.ready)().then(|| self.sales.all().iter().map(|sale| sale.id()).collect())
+        (self.ready)().then(|| self.sales.ids())
     }
 
     async fn revision(&self, sale: SaleId) -> Option<Revision> {

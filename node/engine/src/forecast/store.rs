@@ -161,6 +161,10 @@ impl ForecastStore {
         self.pages().get(&sale).map(|page| page.state(now_ms))
     }
 
+    pub(super) fn sale_count(&self) -> usize {
+        self.pages().len()
+    }
+
     pub(super) fn states(&self) -> Vec<State> {
         let now_ms = self.now_ms();
         self.pages()

@@ -14,6 +14,8 @@ use super::{ForecastMetrics, ForecastStore, Forecaster};
 const TICK: Duration = Duration::from_millis(500);
 /// So 20 a second: with 1,000 sales an outlook is 50 seconds old at most.
 const AT_A_TICK: usize = 10;
+/// A round reads all sales, so it waits one tick for each so many. Their figures arrive no faster.
+const SALES_PER_TICK: usize = 250;
 
 /// When sales close.
 pub struct Closing {
@@ -39,8 +41,9 @@ pub async fn work(
     metrics: ForecastMetrics,
 ) {
     loop {
-        tokio::time::sleep(TICK).await;
-        for due in book.due(AT_A_TICK) {
+        let ticks = book.sale_count().div_ceil(SALES_PER_TICK).max(1);
+        tokio::time::sleep(TICK * ticks as u32).await;
+        for due in book.due(AT_A_TICK * ticks) {
             let begun = Instant::now();
             let closes_in_s = closing.in_s(due.sale);
             let outlook = forecaster.forecast(&due.curve, &wanted(closes_in_s));
