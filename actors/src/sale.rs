@@ -19,6 +19,7 @@ mod message;
 mod owner;
 mod reads;
 mod refuse;
+mod stats;
 mod tail;
 mod time;
 mod turnstile;
@@ -36,6 +37,7 @@ pub use handle::{ReadFailure, SaleHandle};
 pub(crate) use journal::{Body, Frozen, JournalEntry};
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};
 pub(crate) use owner::SaleContext;
+pub use stats::StatsReading;
 pub(crate) use tail::{Head, Stretch};
 pub use turnstile::Passed;
 pub use view::{

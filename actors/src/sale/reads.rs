@@ -235,7 +235,7 @@ impl Owner {
     }
 
     /// Only while this replica leads, so that the cluster's nodes together count each sale once.
-    fn figures(&self) -> Option<SaleStats> {
+    pub(super) fn figures(&self) -> Option<SaleStats> {
         self.term?;
         match &self.state {
             State::Live { sale, .. } => {

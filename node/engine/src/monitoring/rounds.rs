@@ -1,14 +1,14 @@
 //! Asks every sale this node leads for its figures, every other second, a few at a time: a sale
 //! answers from what it has at hand, behind the commands that came before. With many sales rounds
 //! take longer and are no denser. A change of leadership begins the next round at once. The same figures
-//! feed the curves that forecasts are made of.
+//! feed the curves that forecasts are made of. A sale that has not changed is not asked again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use actors::Sales;
-use actors::sale::{SaleHandle, SaleStats};
+use actors::sale::{SaleHandle, StatsReading};
 use cluster::Cluster;
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::ids::SaleId;
@@ -23,7 +23,7 @@ use crate::wait_times::WaitTimes;
 
 /// Between two rounds.
 const PAUSE: Duration = Duration::from_secs(2);
-/// And at least so much for each sale that was asked: no more than 500 are in a second.
+/// And at least so much for each sale that is led here: no more than 500 are counted in a second.
 const PAUSE_PER_SALE: Duration = Duration::from_millis(2);
 /// How often to look who leads, between two rounds.
 const LEADERS_EVERY: Duration = Duration::from_millis(100);
@@ -46,10 +46,10 @@ pub struct Source {
 #[derive(Default)]
 struct Last {
     /// Of sales that this node led then.
-    led: BTreeMap<SaleId, Before>,
+    led: BTreeMap<SaleId, Box<StatsReading>>,
     rooms: BTreeMap<SaleId, Standing>,
-    /// All that had a replica here; `None` before this node had caught up.
-    here: Option<BTreeSet<SaleId>>,
+    /// All that had a replica here, in order; `None` before this node had caught up.
+    here: Option<Vec<SaleId>>,
 }
 
 /// Looks until the node ends.
@@ -59,7 +59,7 @@ pub async fn look(source: Source, mut metrics: LedMetrics) {
     loop {
         // Before the round: what changes during it begins another.
         let led = led_groups(&source);
-        let (totals, asked, seen) = round(&source, &mut last).await;
+        let (totals, asked, seen) = round(&source, &led, &mut last).await;
         metrics.tell(&totals);
         troubles.tell(&seen, Instant::now());
         let asked = u32::try_from(asked).unwrap_or(u32::MAX);
@@ -88,13 +88,18 @@ fn led_groups(source: &Source) -> BTreeSet<GroupId> {
         .collect()
 }
 
-/// How many sales were asked, and what is wrong with some.
-async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(SaleId, Trouble)>) {
+/// How many sales are led here, and what is wrong with some.
+async fn round(
+    source: &Source,
+    groups: &BTreeSet<GroupId>,
+    last: &mut Last,
+) -> (Totals, usize, BTreeSet<(SaleId, Trouble)>) {
     let mut totals = Totals::default();
     let mut troubles = BTreeSet::new();
     // Sales that a restarted node comes to know again are not new.
     let is_caught_up = source.cluster.ready();
-    let (mut led, mut here) = (Vec::new(), BTreeSet::new());
+    let (mut led, mut here) = (Vec::new(), Vec::new());
+    let (mut unchanged, mut changed, now_ms) = (Vec::new(), Vec::new(), source.sales.latest_ms());
     for sale in source.sales.all() {
         let queued = sale.queued_commands() as u64;
         totals.queued += queued;
@@ -104,23 +109,31 @@ async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(Sa
         let messages = sale.queued_messages() as u64;
         totals.messages_most = totals.messages_most.max(messages);
         totals.looks_due += sale.flow().looks_due();
-        here.insert(sale.id());
-        if source.cluster.leader(sale.group()) == Some(source.cluster.node_id()) {
-            led.push(sale);
+        here.push(sale.id());
+        if groups.contains(&sale.group()) {
+            led.push(sale.id());
+            let known = last.led.remove(&sale.id());
+            let before = known.as_ref().map(|known| Before::of(&known.stats));
+            // A sale for which anything waits may be stuck.
+            match known.filter(|known| queued + messages == 0 && known.is_current(&sale, now_ms)) {
+                Some(known) => unchanged.push((Ok(known), sale, before)),
+                None => changed.push((sale, before)),
+            }
         }
     }
     if source.cluster.leader(ROOT_GROUP) == Some(source.cluster.node_id()) {
         totals.add_strays(source.cluster.map().strays.len());
     }
     let asked = led.len();
-    source.book.keep(&led.iter().map(SaleHandle::id).collect());
-    let mut answers = futures::stream::iter(led)
-        .map(|sale| async { (figures(&sale).await, sale) })
+    source.book.keep(&led.into_iter().collect());
+    let fresh = futures::stream::iter(changed)
+        .map(|(sale, before)| async move { (read_stats(&sale).await, sale, before) })
         .buffer_unordered(ASKED_AT_ONCE);
-    let (mut seen, mut rooms) = (BTreeMap::new(), BTreeMap::new());
-    while let Some((figures, sale)) = answers.next().await {
-        let figures = match figures {
-            Ok(figures) => figures,
+    let mut answers = futures::stream::iter(unchanged).chain(fresh);
+    let (mut seen, mut rooms) = (Vec::with_capacity(asked), BTreeMap::new());
+    while let Some((reading, sale, before)) = answers.next().await {
+        let reading = match reading {
+            Ok(reading) => reading,
             Err(trouble) => {
                 totals.silent += 1;
                 troubles.insert((sale.id(), trouble));
@@ -128,14 +141,14 @@ async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(Sa
             }
         };
         let (id, flow, now) = (sale.id(), sale.flow(), Instant::now());
-        let before = last.led.get(&id);
+        let figures = &reading.stats;
         let wait_ms = |room| source.waits.of_newcomer_ms(id, now, room);
         let pace = Pace {
             target: flow.target_per_1000_s(),
             capacity: flow.capacity_per_1000_s().unwrap_or(0),
             wait_ms: figures.room.as_ref().and_then(wait_ms),
         };
-        totals.add(&figures, before, pace);
+        totals.add(figures, before.as_ref(), pace);
         if figures.oversold_seats > 0 {
             troubles.insert((id, Trouble::Oversold));
         }
@@ -159,25 +172,30 @@ async fn round(source: &Source, last: &mut Last) -> (Totals, usize, BTreeSet<(Sa
             }
             rooms.insert(id, standing);
         }
-        if before.is_none() && last.here.as_ref().is_some_and(|here| !here.contains(&id)) {
+        if before.is_none()
+            && last
+                .here
+                .as_ref()
+                .is_some_and(|here| here.binary_search(&id).is_err())
+        {
             // Made since the last look, and not taken over from another leader.
             totals.count_phase(figures.phase);
         }
-        source.book.note(id, &figures);
-        seen.insert(id, Before::of(&figures));
+        source.book.note(id, figures);
+        seen.push((id, reading));
     }
     *last = Last {
-        led: seen,
+        led: seen.into_iter().collect(),
         rooms,
         here: is_caught_up.then_some(here),
     };
     (totals, asked, troubles)
 }
 
-async fn figures(sale: &SaleHandle) -> Result<SaleStats, Trouble> {
-    let answered = timeout(ANSWER_LIMIT, sale.figures()).await;
+async fn read_stats(sale: &SaleHandle) -> Result<Box<StatsReading>, Trouble> {
+    let answered = timeout(ANSWER_LIMIT, sale.read_stats()).await;
     match answered {
-        Ok(Ok(Some(figures))) => Ok(figures),
+        Ok(Ok(Some(reading))) => Ok(Box::new(reading)),
         Ok(Ok(None)) => Err(why_none(sale).await),
         Ok(Err(_)) | Err(_) => Err(Trouble::Silent),
     }

@@ -1,0 +1,60 @@
+//! Statistics that a caller can keep and reuse, so that monitoring does not wake idle sales.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+
+use cluster::types::Term;
+
+use super::handle::{ReadFailure, SaleHandle, Shared};
+use super::owner::Owner;
+use super::view::SaleStats;
+
+/// The longest time for which a reading is reused.
+const LIFETIME_MS: u64 = 300_000;
+
+/// A sale's statistics, with the conditions under which they stay the same.
+pub struct StatsReading {
+    pub stats: SaleStats,
+    replica: Weak<Shared>,
+    term: Term,
+    applied: u64,
+    /// By the node's clock.
+    until_ms: u64,
+}
+
+impl StatsReading {
+    /// Returns whether the sale would give the same statistics now. It does not wake the sale.
+    pub fn is_current(&self, sale: &SaleHandle, now_ms: u64) -> bool {
+        let shared = &sale.shared;
+        now_ms < self.until_ms
+            && std::ptr::eq(self.replica.as_ptr(), Arc::as_ptr(shared))
+            && shared.handed_over.load(Ordering::Relaxed) == self.applied
+            && shared.group.leadership().term == self.term
+    }
+}
+
+impl SaleHandle {
+    /// Works like `figures`, but the result can be reused.
+    pub async fn read_stats(&self) -> Result<Option<StatsReading>, ReadFailure> {
+        self.glance(|owner| owner.read_stats()).await
+    }
+}
+
+impl Owner {
+    fn read_stats(&self) -> Option<StatsReading> {
+        let until_ms = self.around.clock.now_ms().saturating_add(LIFETIME_MS);
+        let (stats, later_ms) = (self.figures()?, self.now_ms().saturating_add(LIFETIME_MS));
+        let changes_with_time = stats.room.is_some()
+            || self.live().is_ok_and(|sale| {
+                sale.phase_at(later_ms) != stats.phase
+                    || sale.office_counts(later_ms) != stats.office
+            });
+        Some(StatsReading {
+            stats,
+            replica: Arc::downgrade(&self.shared),
+            term: self.term?,
+            applied: self.shared.applied.load(Ordering::Relaxed),
+            until_ms: if changes_with_time { 0 } else { until_ms },
+        })
+    }
+}
