@@ -65,6 +65,22 @@ impl Admin {
         }
     }
 
+    /// Returns up to `count` of a caller's events from an ID on, and the ID of the next one.
+    pub fn event_page(
+        &self,
+        by: &Operator,
+        from: u64,
+        count: usize,
+    ) -> (Vec<responses::EventEntry>, Option<u64>) {
+        let map = self.parts.cluster.map();
+        let mut known = map
+            .sales
+            .range(from..)
+            .filter(|(_, sale)| by.knows(&sale.organiser));
+        let events = known.by_ref().take(count).map(|(_, sale)| self.view(sale));
+        (events.collect(), known.next().map(|(id, _)| *id))
+    }
+
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
         let moving = self
             .parts

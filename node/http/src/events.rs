@@ -13,20 +13,23 @@ use onsale_api::requests::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rul
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::call::{Call, Reached};
 use crate::changes;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
+const PAGE_SIZE: usize = 100;
+const PAGE_SIZE_MAX: usize = 1_000;
+
 type Response = Result<HttpResponse, Problem>;
 
 #[rustfmt::skip] // A table.
 pub fn rows(rows: &mut RouteTable) {
     rows.get("/v1/events", needs(ReadEvents).by_organiser(), list)
-        .answers::<responses::EventList>()
-        .says("Lists all events.");
+        .asks::<ListQuery>().answers::<EventList>()
+        .says("Lists all events by ID, or one page of them.");
     rows.post("/v1/events", needs(ManageEvents).with_plan().by_organiser(), create)
         .asks::<CreateEventQuery>().takes::<CreateEvent<'_>>().takes_file("application/octet-stream").creates::<responses::EventSummary>()
         .says("Creates an event. If the query string has a name, the whole body is the seating \
@@ -122,12 +125,41 @@ fn must_know(operator: &Operator, organiser: &str) -> Result<(), Problem> {
     }
 }
 
+/// Other parameters are ignored, as earlier releases ignore all.
+#[derive(Deserialize, JsonSchema)]
+struct ListQuery {
+    page: Option<String>,
+    /// From 1 to 1,000. Without this and `page`, all events are returned.
+    page_size: Option<usize>,
+}
+
+// A new field in the released `responses::EventList` would break the programs that construct it.
+#[derive(Serialize, JsonSchema)]
+struct EventList {
+    events: Vec<responses::EventEntry>,
+    /// Pass this as `page` to get the next page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_page: Option<String>,
+}
+
 pub async fn list(call: Call) -> Response {
-    let operator = call.operator()?;
+    let (operator, query) = (call.operator()?, call.query::<ListQuery>()?);
+    let count = match query.page_size {
+        None if query.page.is_none() => usize::MAX,
+        None => PAGE_SIZE,
+        Some(size @ 1..=PAGE_SIZE_MAX) => size,
+        Some(size) => {
+            let why = format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}");
+            return Err(Problem::bad_request(why));
+        }
+    };
+    let from = query.page.map_or(Ok(0), |page| page.parse::<u64>());
+    let from =
+        from.map_err(|_| Problem::bad_request("page: must be the next_page of a response"))?;
     call.answer(move |admin| async move {
-        let mut list = admin.list_events();
-        list.events.retain(|event| operator.knows(&event.organiser));
-        Ok(list)
+        let (events, next) = admin.event_page(&operator, from, count);
+        let next_page = next.map(|id| id.to_string());
+        Ok(EventList { events, next_page })
     })
     .await
 }

@@ -45,6 +45,30 @@ fn an_event_is_created_once_under_its_key() {
 }
 
 #[test]
+fn events_are_listed_in_pages_on_request() {
+    let created = [event("Paged 1"), event("Paged 2"), event("Paged 3")];
+    until("the pages have the new events", || {
+        let (mut ids, mut path) = (Vec::<u64>::new(), "/v1/events?page_size=2".to_owned());
+        loop {
+            let page = get(&path).send(0).json();
+            let events = page["events"].as_array().expect("is a list");
+            assert!(events.len() <= 2);
+            ids.extend(events.iter().filter_map(|event| event["event_id"].as_u64()));
+            let Some(next) = page["next_page"].as_str() else {
+                break;
+            };
+            path = format!("/v1/events?page_size=2&page={next}");
+        }
+        assert!(ids.is_sorted_by(|a, b| a < b));
+        created.iter().all(|id| ids.contains(id)).then_some(())
+    });
+    assert_eq!(get("/v1/events").send(0).json().get("next_page"), None);
+    for query in ["page_size=0", "page_size=1001", "page=first"] {
+        assert_eq!(get(&format!("/v1/events?{query}")).send(0).status, 400);
+    }
+}
+
+#[test]
 fn commands_go_through_and_a_rejection_names_what_is_in_the_way() {
     let event = event("Tosca");
     let steps = [
