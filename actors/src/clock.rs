@@ -5,6 +5,7 @@
 //! clock that jumps therefore neither expires a hold nor revives one.
 
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::time::Instant;
 
@@ -33,6 +34,7 @@ const SLEW_MS_PER_S: u64 = 10;
 pub struct DisciplinedClock {
     state: Mutex<Discipline>,
     started: Instant,
+    is_set: AtomicBool,
 }
 
 impl DisciplinedClock {
@@ -41,6 +43,7 @@ impl DisciplinedClock {
         DisciplinedClock {
             state: Mutex::new(Discipline::new(wall_ms)),
             started: Instant::now(),
+            is_set: AtomicBool::new(false),
         }
     }
 
@@ -49,6 +52,7 @@ impl DisciplinedClock {
         let elapsed_ms = self.elapsed_ms();
         if let Ok(mut state) = self.state.lock() {
             state.follow(elapsed_ms, median_ms);
+            self.is_set.store(true, Ordering::Release);
         }
     }
 
@@ -82,7 +86,7 @@ impl Clock for DisciplinedClock {
     }
 
     fn is_set(&self) -> bool {
-        self.state.lock().is_ok_and(|state| state.followed)
+        self.is_set.load(Ordering::Acquire)
     }
 }
 

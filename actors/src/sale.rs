@@ -25,6 +25,7 @@ mod time;
 mod turnstile;
 mod view;
 mod waiting_room;
+mod warm;
 
 #[doc(hidden)]
 pub use crate::compat::in_sale::*;

@@ -1,5 +1,6 @@
 //! The ractor shell of a sale: life cycle, supervision, and one round for all that waits.
 
+use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
@@ -79,6 +80,14 @@ const MESSAGES_MAX: usize = 4096;
 const CHANGES_PER_SEAT: usize = 8;
 const CHANGES_MIN: usize = 512;
 
+/// The capacity to which `CHANGES` shrinks after a round.
+const CHANGES_BUFFERED: usize = 8192;
+
+thread_local! {
+    /// An empty buffer for a round's changes. One for all sales stays in the processor's cache.
+    static CHANGES: Cell<Vec<Change>> = const { Cell::new(Vec::new()) };
+}
+
 /// Starts the actor of a sale under its supervisor.
 pub(crate) async fn spawn(
     birth: SpawnArgs,
@@ -156,7 +165,6 @@ pub(crate) async fn spawn(
         scratch: Default::default(),
         speller: Default::default(),
         changes: Vec::new(),
-        changes_room: 0,
     };
     // No name: ractor's registry is global to the process, where simulated nodes live together.
     let worker = Worker {
@@ -276,7 +284,12 @@ fn one_round(worker: &mut Worker) -> bool {
     *rounds = rounds.wrapping_add(1);
     let has_room = owner.has_room();
     let begun = (is_timed || has_room).then(Instant::now);
-    for _ in 0..MESSAGES_PER_ROUND {
+    owner.changes = CHANGES.take();
+    let mut warmed = 0;
+    for number in 0..MESSAGES_PER_ROUND {
+        if number >= warmed {
+            warmed = number + owner.warm_for(&inbox.ring);
+        }
         let Some(message) = inbox.ring.pop_front() else {
             break;
         };
@@ -291,6 +304,9 @@ fn one_round(worker: &mut Worker) -> bool {
         inbox.notes.drain(..).for_each(|note| owner.note(note));
     }
     owner.settle();
+    debug_assert!(owner.changes.is_empty());
+    owner.changes.shrink_to(CHANGES_BUFFERED);
+    CHANGES.set(std::mem::take(&mut owner.changes));
     if let Some(begun) = begun {
         let took = begun.elapsed();
         if is_timed {

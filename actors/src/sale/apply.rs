@@ -23,6 +23,7 @@ use super::message::{Delivery, DeliveryBody};
 use super::owner::{Owner, State};
 use super::view::FreezeState;
 use super::waiting_room::buyer_of;
+use super::warm::{WARMED_AT_ONCE, warm_next};
 use crate::bugs::{Bug, planted};
 use crate::codec::answer::{At, FailureReason};
 use crate::codec::command::{Malformed, Scratch};
@@ -40,8 +41,6 @@ pub(super) enum Applied {
 
 /// Changes after which a round reports them: a short list stays in the processor's cache.
 const CHANGES_MAX: usize = 48;
-/// Room for so many is kept.
-const CHANGES_KEPT: usize = 64;
 
 impl Owner {
     pub(super) fn deliver(&mut self, delivery: Delivery) {
@@ -79,7 +78,7 @@ impl Owner {
                     None
                 };
                 self.around.metrics.observe_delivered(count);
-                self.apply_records(index, at_ms, records, pieces.unwrap_or_default());
+                self.apply_records(index, at_ms, count, records, pieces.unwrap_or_default());
             }
             DeliveryBody::Document(document) => {
                 let in_flight = match proposer == self.around.proposer {
@@ -126,16 +125,17 @@ impl Owner {
         self.change_log.push(&self.changes);
         self.around.rush.count(self.changes.len());
         self.around.feed.offer(self.id, &self.changes);
-        // Gives back by and by what long rounds took: short ones come between them.
-        let told = self.changes.len().max(CHANGES_KEPT);
         self.changes.clear();
-        self.changes_room = told.max(self.changes_room - self.changes_room / 8);
-        if self.changes.capacity() > 4 * self.changes_room {
-            self.changes.shrink_to(self.changes_room);
-        }
     }
 
-    fn apply_records(&mut self, index: u64, at_ms: u64, records: Bytes, pieces: Vec<Piece>) {
+    fn apply_records(
+        &mut self,
+        index: u64,
+        at_ms: u64,
+        commands: u32,
+        records: Bytes,
+        pieces: Vec<Piece>,
+    ) {
         let at_ms = match planted(Bug::ExpiryByOwnClock) {
             true => self.around.clock.now_ms().max(at_ms),
             false => at_ms,
@@ -145,16 +145,13 @@ impl Owner {
         let mut has_erased = false;
         let mut count = OutcomeCount::default();
         if let State::Live { sale, journal } = &mut self.state {
-            sale.warm();
-            journal.warm();
-            self.change_log.warm();
             let watches = self.term.is_some() && sale.room().is_some();
             // Counted once in the cluster, where somebody is told.
             let tells = answering.has_callers();
             let erasures = sale.vault().ledger().erasures;
             let mut ahead = Records::new(&records);
             for (number, bytes) in (0..).zip(Records::new(&records)) {
-                if number % WARMED_AT_ONCE == 0 {
+                if commands > WARMED_AT_ONCE && number % WARMED_AT_ONCE == 0 {
                     warm_next(sale, &mut ahead);
                 }
                 let before = sale.revision();
@@ -385,20 +382,6 @@ impl Asks {
             }
         }
     }
-}
-
-/// Commands that are looked ahead at together.
-const WARMED_AT_ONCE: u32 = 32;
-
-/// Reads the next records first and touches the sale afterwards, so that nothing stands between the cache misses.
-fn warm_next(sale: &Sale, ahead: &mut Records<'_>) {
-    let mut upcoming = [None; WARMED_AT_ONCE as usize];
-    let mut count = 0;
-    for (place, bytes) in upcoming.iter_mut().zip(ahead) {
-        *place = record::upcoming(bytes);
-        count += 1;
-    }
-    sale.warm_for(&upcoming[..count]);
 }
 
 /// Applies what a record says. It was checked where it was made; one that is no command all the same, as an older

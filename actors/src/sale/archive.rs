@@ -272,7 +272,7 @@ impl Owner {
             layout: Bytes::new(),
         });
         self.change_log.restart(self.revision());
-        (self.scratch, self.changes, self.waiting, self.turnstile) = Default::default();
+        (self.scratch, self.waiting, self.turnstile) = Default::default();
     }
 
     /// Brings the sale back if it rests and a message needs it. The shelf forgets it then, so no erasure leaves a copy there.

@@ -99,10 +99,8 @@ pub(crate) struct Owner {
     pub(super) keys_until_ms: u64,
     pub(super) scratch: Scratch,
     pub(super) speller: Speller,
-    /// Changes of this round that are not told yet.
+    /// Changes of this round that are not told yet. The buffer is the thread's, lent for the round.
     pub(super) changes: Vec<Change>,
-    /// Room for so many is kept in it.
-    pub(super) changes_room: usize,
 }
 
 /// Calls in the queue of what is to be proposed.
@@ -347,15 +345,19 @@ impl Owner {
 
     /// Asks for a tick when the first deadline may have passed: a hold's, or a caller's.
     fn set_alarm(&self) {
-        let clock_ms = self.around.clock.now_ms();
-        let hold_ms = match &self.state {
-            // The alarm stands on the node's clock, the deadline on the sale's time.
-            State::Live { sale, .. } if self.term.is_some() => sale
-                .next_deadline_ms()
-                .map_or(u64::MAX, |at| clock_ms + at.saturating_sub(self.now_ms())),
-            _ => u64::MAX,
+        let deadline_ms = match &self.state {
+            State::Live { sale, .. } if self.term.is_some() => sale.next_deadline_ms(),
+            _ => None,
         };
         let waits = !self.waiting.is_empty() || self.in_flight.len() > 0;
+        if deadline_ms.is_none() && !waits && self.stalled.is_none() {
+            return self.shared.alarm_ms.store(u64::MAX, Ordering::Release);
+        }
+        let clock_ms = self.around.clock.now_ms();
+        // The alarm stands on the node's clock, the deadline on the sale's time.
+        let hold_ms = deadline_ms.map_or(u64::MAX, |at| {
+            clock_ms + at.saturating_sub(self.time.now_ms(clock_ms))
+        });
         let alarm_ms = if !self.around.clock.is_set() && (waits || hold_ms < u64::MAX) {
             // A clock that is not set yet may be set back: what is due by it might never come.
             0
