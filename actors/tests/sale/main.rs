@@ -18,5 +18,6 @@ mod outbox;
 mod seasons;
 mod selling;
 mod solo;
+mod stats;
 mod traced;
 mod watching;
