@@ -98,7 +98,7 @@ impl Gateway {
         {
             for (call, answer) in answer::decode(&packed) {
                 answers[call as usize] = answer;
-                missing -= 1;
+                missing = missing.saturating_sub(1);
             }
         }
         answers
