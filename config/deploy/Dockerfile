@@ -5,11 +5,12 @@ ARG BUILD_IMAGE=rust:1.95.0-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build
+RUN rustup component add llvm-tools
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
-    cargo build --release --locked -p onsale --bin onsale \
-    && strip -o /onsale target/release/onsale
+    node/build-tuned \
+    && strip -o /onsale target/tuned/onsale
 
 # `--build-context program=DIRECTORY` replaces this stage with a directory that contains a built `onsale`.
 FROM scratch AS program
