@@ -4,7 +4,8 @@
 //! The journal copies the committed bytes, because they are parts of entries and frames that would
 //! all have to be kept for one sale's part. It is cut by an image of the present sale once it is twice
 //! as long as what it follows, so a small sale keeps little: an image keeps what the sale has left
-//! behind since. An idle sale keeps only what it was created with.
+//! behind since. A large sale cuts it sooner, because its image shares nearly everything and costs less than fresh memory.
+//! An idle sale keeps only what it was created with.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -87,6 +88,8 @@ const ENTRY_HEADER_LEN: usize = 12;
 const CHUNK_BYTES: usize = 1 << 20;
 /// A journal is not cut below this.
 const CUT_MIN_BYTES: usize = 64 << 10;
+/// A journal is cut at this length, or at an eighth of its checkpoint if that is more.
+const CUT_LARGE_BYTES: usize = 4 << 20;
 /// A row of a checkpoint takes about so many bytes.
 const ROW_BYTES: usize = 96;
 
@@ -96,7 +99,7 @@ impl Journal {
     }
 
     fn behind(checkpoint: Arc<SaleImage>, bytes_max: usize) -> Journal {
-        let cut_at = (2 * ROW_BYTES * checkpoint.rows()).max(CUT_MIN_BYTES);
+        let cut_at = cut_at(ROW_BYTES * checkpoint.rows());
         Journal {
             checkpoint,
             chunks: Vec::new(),
@@ -153,6 +156,12 @@ impl Journal {
             journal: chunks.flat_map(|chunk| split(chunk.into())).collect(),
         }
     }
+}
+
+fn cut_at(checkpoint_bytes: usize) -> usize {
+    (2 * checkpoint_bytes)
+        .clamp(CUT_MIN_BYTES, CUT_LARGE_BYTES)
+        .max(checkpoint_bytes / 8)
 }
 
 fn split(mut entries: Bytes) -> Vec<JournalEntry> {
@@ -272,6 +281,11 @@ mod tests {
         let frozen = journal.freeze(freeze_state());
         assert!(Arc::ptr_eq(&frozen.checkpoint, &present));
         assert!(frozen.journal.is_empty());
+    }
+
+    #[test]
+    fn large_sale_keeps_a_journal_shorter_than_its_state() {
+        assert_eq!([1, 10, 80].map(|mib| cut_at(mib << 20) >> 20), [2, 4, 10]);
     }
 
     #[test]
