@@ -7,7 +7,7 @@
 //!    │     ├── network   lanes between peers, snapshots on their way
 //!    │     ├── snapshot  files of state
 //!    │     └── log       one write-ahead log for all groups
-//!    └── components, production, seeded   what is injected
+//!    └── components, production, runtime, seeded   what is injected
 //!  restore  makes a folder out of a backup's states
 //!  author   the person for whom a task works
 //!  machine, group   the two seams to the application
@@ -36,6 +36,7 @@ pub mod production;
 mod replica;
 mod responder;
 pub mod restore;
+mod runtime;
 pub mod seeded;
 mod snapshot;
 pub mod types;

@@ -32,6 +32,7 @@ use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
 use crate::network::server::PeerServer;
 use crate::replica::{self, ReplicaStartFailure, Starting};
+use crate::runtime::AlignedRuntime;
 use crate::snapshot::SnapshotStore;
 use crate::types::ROOT_GROUP;
 
@@ -86,7 +87,7 @@ impl Cluster {
         services: Routes,
         registry: &Registry,
     ) -> ClusterStart<'_> {
-        Self::start_on::<openraft::TokioRuntime>(config, components, machines, services, registry)
+        Self::start_on::<AlignedRuntime>(config, components, machines, services, registry)
     }
 
     /// Starts on the runtime of the simulation, whose randomness comes from a seed.
