@@ -2,9 +2,10 @@
 //! carries.
 //!
 //! - A request that only reports a commit waits a moment, and the next entries carry the commit instead.
+//! - Entries in quick succession repeat the last commit index, so that the follower applies several at once.
 //! - A follower that the quorum did without gets its entries in larger steps, for as long as that stays so.
 //!
-//! Both apply only under a lasting load: after a script of some hundred calls its writes are on every copy at once.
+//! All apply only under a lasting load: after a script of some hundred calls its writes are on every copy at once.
 //! Requests are only delayed, or dropped in favour of a later one that says more. Answers are untouched, so an entry is
 //! still committed by a majority's disks.
 
@@ -23,6 +24,8 @@ use crate::wire::Append;
 
 /// The longest that a prompt follower's commit waits for entries to travel with.
 const COMMIT_WAIT: Duration = Duration::from_millis(8);
+/// How long new entries repeat the commit index that was reported last.
+const COMMIT_REPEAT: Duration = Duration::from_millis(4);
 /// The shortest time between two steps of a spare follower. If another one stalls, a commit waits at most twice that.
 const STEP: Duration = Duration::from_millis(8);
 /// How often a step is extended by `STEP` while the others keep committing.
@@ -136,6 +139,8 @@ pub(crate) struct Paced<S> {
     streak: (usize, Instant),
     /// A request without entries that waits for `timer`.
     commit: Option<Append>,
+    /// The commit index that new entries repeat, and until when.
+    repeated: (Option<LogId>, Instant),
     /// The end of a spare's step, or of a commit's wait.
     timer: Pin<Box<Sleep>>,
 }
@@ -151,6 +156,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             step: Step::default(),
             streak: (0, Instant::now()),
             commit: None,
+            repeated: (None, Instant::now()),
             timer: Box::pin(sleep(Duration::ZERO)),
         }
     }
@@ -190,6 +196,17 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
         self.role.is_some()
     }
 
+    /// Holds back a newer commit index if the request has uncommitted entries, whose commit will cause another request.
+    fn repeat_commit(&mut self, mut request: Append) -> Append {
+        let (now, (repeated, until)) = (self.streak.1, self.repeated);
+        if now < until && last_of(&request) > request.leader_commit {
+            request.leader_commit = repeated;
+        } else {
+            self.repeated = (request.leader_commit, now + COMMIT_REPEAT);
+        }
+        request
+    }
+
     fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.timer.as_mut().poll(cx));
@@ -225,7 +242,7 @@ impl<S: Stream<Item = Append> + Unpin> Stream for Paced<S> {
             }
             let is_spare = self.is_overtaken(&request) && self.begin_step(role);
             if !request.entries.is_empty() {
-                return Poll::Ready(Some(request));
+                return Poll::Ready(Some(self.repeat_commit(request)));
             }
             if !has_waited && !is_spare {
                 self.timer.as_mut().reset(Instant::now() + COMMIT_WAIT);
@@ -293,6 +310,28 @@ mod tests {
                 .await
                 .is_err()
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn uncommitted_entries_repeat_the_commit_index_briefly() {
+        let mut follower = Follower::of(&Spare::new(false));
+        for (pause, last, committed, reported) in [
+            (Duration::ZERO, 2, 1, 1),
+            (Duration::ZERO, 3, 2, 1),
+            (COMMIT_REPEAT, 4, 3, 3),
+            (Duration::ZERO, 5, 5, 5),
+        ] {
+            tokio::time::advance(pause).await;
+            follower.1.acknowledged.reach(Some(id(last - 1)));
+            assert!(
+                follower
+                    .0
+                    .try_send(request(last - 1, last, committed))
+                    .is_ok()
+            );
+            let sent = follower.1.next().await.expect("a request");
+            assert_eq!(index(sent.leader_commit), reported);
+        }
     }
 
     #[tokio::test(start_paused = true)]
