@@ -51,10 +51,20 @@ def namespace() -> Iterator[None]:
                 raise RunError(f"cannot leave the network namespace: {os.strerror(ctypes.get_errno())}. Run as root.")
 
 
-def relay(device: int, delay_s: float, parent: int) -> None:
-    # A link does not wait for a core. Where this priority is refused, the measured round trip shows the effect.
+@contextmanager
+def real_time() -> Iterator[None]:
+    """Keeps waits for a core out of the delay. Where this is refused, the measured round trip shows the effect."""
+    policy, priority = os.sched_getscheduler(0), os.sched_getparam(0)
     with suppress(PermissionError):
         os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+    try:
+        yield
+    finally:
+        os.sched_setscheduler(0, policy, priority)
+
+
+@real_time()
+def relay(device: int, delay_s: float, parent: int) -> None:
     packets: deque[tuple[float, bytes]] = deque()
     while packets or os.getppid() == parent:
         wait_s = packets[0][0] - time.monotonic() if packets else 1
@@ -78,7 +88,7 @@ class Link:
 
     def round_trip_ms(self) -> float:
         """Times a datagram that crosses the link twice."""
-        with socket.socket(type=socket.SOCK_DGRAM) as probe:
+        with real_time(), socket.socket(type=socket.SOCK_DGRAM) as probe:
             probe.bind((LOOPBACK, 0))
             probe.connect(probe.getsockname())
             probe.settimeout(TIMEOUT_S)

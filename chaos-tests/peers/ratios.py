@@ -97,7 +97,12 @@ ROWS = (
     Row("failover", "Longest pause after `kill -9` of the leader, in ms", Figure("{} failover", "longest_ms")),
     Row("events-idle", "Idle CPU, 5,000 events ÷ 500", Figure("{} events", "idle_cpu_ratio")),
     Row("events-create", "CPU of a new event, 5,000 events ÷ 500", Figure("{} events", "create_cpu_ratio")),
-    Row("network-packed", "Packed operations/s, 30 ms ÷ loopback", Figure("{} deep-30"), Figure("{} deep-0")),
+    Row(
+        "network-packed",
+        "Packed operations/s with 32,768 in flight, 30 ms ÷ loopback",
+        Figure("{} deep-30"),
+        Figure("{} deep-0"),
+    ),
     Row(
         "network-lone",
         "A lone call at 30 ms ÷ the round trip",
