@@ -9,15 +9,16 @@ use actix_http::{Extensions, HttpService, KeepAlive, Protocol};
 use actix_service::{
     IntoServiceFactory as _, ServiceFactory, ServiceFactoryExt as _, fn_service, map_config,
 };
-use actix_web::dev::AppConfig;
+use actix_web::dev::{AppConfig, Service as _};
 use actix_web::web::Data;
 use actix_web::{App, Error};
 use cluster::components::Accepted;
+use futures::future::Either;
 use tls::{Listener, Tls};
 use tokio::net::TcpStream;
 
-use crate::routes;
 use crate::state::AppState;
+use crate::{payments, routes};
 
 /// The head of a request must be there by then, and a connection that is let go must be gone.
 const HEAD_LIMIT: Duration = Duration::from_secs(5);
@@ -36,6 +37,13 @@ where
     let metrics = app.metrics.clone();
     let app = App::new().app_data(app).configure(routes::configure);
     let app = app
+        .wrap_fn(|request, router| {
+            if payments::is_plain_webhook(&request) {
+                Either::Left(Box::pin(payments::serve_webhook(request)))
+            } else {
+                Either::Right(router.call(request))
+            }
+        })
         .into_factory()
         .map_err(|error: Error| error.error_response());
     let served = HttpService::build()

@@ -1,8 +1,9 @@
 //! News of payment providers, and handlers of `/v1/events/{event_id}/payments`.
 
+use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
-use actix_web::{HttpRequest, HttpResponse};
+use actix_web::{HttpRequest, HttpResponse, ResponseError as _};
 use domain::ids::OrderId;
 use onsale_admin::Checkout;
 use onsale_api::problem::{Problem, Reason};
@@ -13,6 +14,7 @@ use onsale_finance::refunds::{self, ManualRefund, RetryRefund};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::signature::standard::Headers;
+use tokio::time::Instant;
 
 use crate::call::{Call, Small};
 use crate::policy::needs;
@@ -51,11 +53,47 @@ pub fn rows(rows: &mut RouteTable) {
         .says("Records a refund that was made another way, so that the provider is not asked for it.");
 }
 
-/// Answers with success once the news is in the log. A provider that is refused sends it again.
-pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
+/// Returns the provider in a webhook's path, unless its name may need decoding.
+fn plain_provider(path: &str) -> Option<&str> {
+    let (provider, rest) = path.strip_prefix("/payments/")?.split_once('/')?;
+    let is_plain = !provider.is_empty() && !provider.contains('%');
+    (is_plain && matches!(rest, "news" | "webhook")).then_some(provider)
+}
+
+pub fn is_plain_webhook(request: &ServiceRequest) -> bool {
+    request.method() == Method::POST && plain_provider(request.path()).is_some()
+}
+
+/// Serves a webhook without the router, whose regular expressions cost more than the signature check. Every paid
+/// order causes one, and it is neither traced nor audited.
+pub async fn serve_webhook(mut request: ServiceRequest) -> actix_web::Result<ServiceResponse> {
+    let begun = Instant::now();
+    let app = request.extract::<Data<AppState>>().await?;
+    let body = request.extract::<Small>().await;
+    let provider = plain_provider(request.path()).unwrap_or_default();
+    let response = match body {
+        Ok(Small(body)) => receive(request.request(), &app, provider, &body).await,
+        Err(problem) => Err(problem),
+    };
+    if response.is_err() {
+        // A refusal waits for nothing, so a flood of them would keep the worker from other connections.
+        tokio::task::yield_now().await;
+    }
+    let response = response.unwrap_or_else(|problem| problem.error_response());
+    app.metrics
+        .observe_call("POST", NEWS, response.status().as_u16(), begun.elapsed());
+    Ok(request.into_response(response))
+}
+
+async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small) -> Response {
     let provider = request.match_info().get("provider").unwrap_or("");
+    receive(&request, &app, provider, &body).await
+}
+
+/// Answers with success once the webhook is in the log. A provider that is refused sends it again.
+async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[u8]) -> Response {
     if let Some(at) = app.admin.checkout(provider) {
-        return Box::pin(callback(&request, &app, at, body.into())).await;
+        return Box::pin(callback(request, app, at, body.into())).await;
     }
     let header = |name| {
         let value = request.headers().get(name);
@@ -66,7 +104,7 @@ pub async fn news(request: HttpRequest, app: Data<AppState>, Small(body): Small)
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let (provider, standing) = app.admin.read_news(provider, headers, &body)?;
+    let (provider, standing) = app.admin.read_news(provider, headers, body)?;
     // Staying on this worker lets webhooks cross to the main runtime in batches. Money for an unknown event goes to
     // the root group instead, which must be called from the main runtime.
     if standing
@@ -163,4 +201,19 @@ async fn refund(call: Call) -> Response {
     let key = call.key;
     call.answer(move |admin| async move { admin.refund_charge(event_id, key, order, charge).await })
         .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_webhook_paths_skip_the_router() {
+        for path in [NEWS, onsale_api::aliases::standard_route(NEWS).unwrap()] {
+            assert_eq!(plain_provider(path), Some("{provider}"));
+        }
+        for rest in ["/news", "a%62/news", "a/news/", "a/back/news", "a"] {
+            assert_eq!(plain_provider(&format!("/payments/{rest}")), None, "{rest}");
+        }
+    }
 }
