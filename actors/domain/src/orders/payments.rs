@@ -219,6 +219,50 @@ pub(crate) struct Payments {
     slow: BTreeSet<(u64, OrderId)>,
 }
 
+/// A payment's key in each derived set of [`Payments`] that contains it.
+#[derive(Default)]
+struct Filing {
+    awaited: Option<(HoldId, OrderId)>,
+    open: Option<(u64, OrderId)>,
+    owing: Option<OrderId>,
+    unmatched: Option<OrderId>,
+    over: Option<(u64, OrderId)>,
+    slow: Option<(u64, OrderId)>,
+}
+
+impl Filing {
+    fn of(payment: &Payment) -> Filing {
+        let order = payment.order;
+        let slow = payment.sweep_at_ms().map(|at_ms| (at_ms, order));
+        let is_over =
+            payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty();
+        Filing {
+            awaited: (payment.stage == Stage::Awaiting).then_some((payment.hold, order)),
+            open: payment.is_open.then_some((payment.asked_at_ms, order)),
+            owing: payment.is_owing().then_some(order),
+            unmatched: payment.is_unmatched().then_some(order),
+            over: (is_over && slow.is_none()).then(|| payment.age_key()),
+            slow,
+        }
+    }
+}
+
+fn replace_key<K: Ord>(set: &mut BTreeSet<K>, old: Option<K>, new: Option<K>) {
+    if old != new {
+        if let Some(old) = old {
+            set.remove(&old);
+        }
+        set.extend(new);
+    }
+}
+
+/// No provider would confirm the end of a bank transfer.
+fn close_ended_transfer(payment: &mut Payment) {
+    if payment.stage != Stage::Awaiting && payment.transfer().is_some() {
+        (payment.is_open, payment.lapsed) = (false, None);
+    }
+}
+
 /// A payment that may be asked for, for the change that follows.
 #[must_use]
 pub(crate) struct NewPayment(Payment);
@@ -298,68 +342,52 @@ impl Payments {
         self.known.slab()
     }
 
-    /// Puts a payment in its place in all that is derived.
-    fn file(&mut self, payment: &Payment) {
-        let at = (payment.asked_at_ms, payment.order);
-        let order = payment.order;
-        if payment.stage == Stage::Awaiting {
-            self.awaited.insert(payment.hold, order);
+    /// Updates the derived sets in which a payment's key has changed.
+    fn refile(&mut self, old: Filing, new: Filing) {
+        if let Some((hold, _)) = old.awaited {
+            self.awaited.remove(&hold);
         }
-        if payment.is_open {
-            self.open.insert(at);
-        }
-        if payment.is_owing() {
-            self.owing.insert(order);
-        }
-        if payment.is_unmatched() {
-            self.unmatched.insert(order);
-        }
-        if let Some(at_ms) = payment.sweep_at_ms() {
-            self.slow.insert((at_ms, order));
-        } else if payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty() {
-            self.over.insert(payment.age_key());
-        }
+        self.awaited.extend(new.awaited);
+        replace_key(&mut self.open, old.open, new.open);
+        replace_key(&mut self.owing, old.owing, new.owing);
+        replace_key(&mut self.unmatched, old.unmatched, new.unmatched);
+        replace_key(&mut self.over, old.over, new.over);
+        replace_key(&mut self.slow, old.slow, new.slow);
     }
 
-    fn unfile(&mut self, payment: &Payment) {
-        let at = (payment.asked_at_ms, payment.order);
-        if payment.stage == Stage::Awaiting {
-            self.awaited.remove(&payment.hold);
-        }
-        self.open.remove(&at);
-        self.owing.remove(&payment.order);
-        self.unmatched.remove(&payment.order);
-        self.over.remove(&payment.age_key());
-        if let Some(at_ms) = payment.sweep_at_ms() {
-            self.slow.remove(&(at_ms, payment.order));
-        }
+    fn file(&mut self, payment: &Payment) {
+        self.refile(Filing::default(), Filing::of(payment));
     }
 
     /// Adds one that is not known; `false`: it is.
     pub(super) fn add(&mut self, mut payment: Payment) -> bool {
-        // No provider would confirm the end of a bank transfer.
-        if payment.stage != Stage::Awaiting && payment.transfer().is_some() {
-            (payment.is_open, payment.lapsed) = (false, None);
-        }
+        close_ended_transfer(&mut payment);
         if self.contains(payment.order) {
             return false;
         }
         self.file(&payment);
         self.known.insert(payment.order.0, payment);
+        self.forget_oldest();
+        true
+    }
+
+    /// Changes one that is known. Its order must stay the same.
+    pub(crate) fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
+        if let Some(payment) = self.known.get_mut(order.0) {
+            let old = Filing::of(payment);
+            change(payment);
+            close_ended_transfer(payment);
+            let new = Filing::of(payment);
+            self.refile(old, new);
+            self.forget_oldest();
+        }
+    }
+
+    fn forget_oldest(&mut self) {
         while self.over.len() > OVER_MAX {
             if let Some((_, oldest)) = self.over.pop_first() {
                 self.known.remove(oldest.0);
             }
-        }
-        true
-    }
-
-    /// Changes one that is known.
-    pub(crate) fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {
-        if let Some(mut payment) = self.known.remove(order.0) {
-            self.unfile(&payment);
-            change(&mut payment);
-            self.add(payment);
         }
     }
 
