@@ -100,6 +100,9 @@ impl Orders {
     #[inline]
     pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
         self.bills.warm_id(order.0, lines);
+        if let Some(payments) = &self.payments {
+            payments.table().warm_id(order.0, lines);
+        }
         if let Some(prices) = &self.prices {
             prices.warm_order(order, lines);
         }

@@ -279,7 +279,11 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
             Touches::NewHold(HoldId(fields.id()?), BuyerId(fields.id()?))
         }
-        CommandKind::ConfirmHold => Touches::NewOrder(HoldId(fields.id()?), OrderId(fields.id()?)),
+        // A charge does not name its hold.
+        CommandKind::RecordCharge => Touches::NewOrder(HoldId(0), OrderId(fields.id()?)),
+        CommandKind::ConfirmHold | CommandKind::StartPayment => {
+            Touches::NewOrder(HoldId(fields.id()?), OrderId(fields.id()?))
+        }
         _ => Touches::Unknown,
     };
     Some(Upcoming {
