@@ -1,6 +1,6 @@
 //! The provider's books: what was taken for each payment, and what went back.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use payments::sandbox::{
@@ -13,9 +13,9 @@ use super::Switches;
 
 pub struct Books {
     pub switches: Switches,
-    payments: BTreeMap<String, Standing>,
+    payments: HashMap<String, Standing>,
     /// The pending debits.
-    debits: BTreeMap<String, Ask>,
+    debits: HashMap<String, Ask>,
     /// Charges so far.
     number: u64,
     draw: StdRng,
@@ -52,8 +52,8 @@ impl Books {
     pub fn new(switches: Switches, seed: u64, number: u64) -> Books {
         Books {
             switches,
-            payments: BTreeMap::new(),
-            debits: BTreeMap::new(),
+            payments: HashMap::new(),
+            debits: HashMap::new(),
             number,
             rows: String::new(),
             draw: StdRng::seed_from_u64(seed),
