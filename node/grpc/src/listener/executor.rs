@@ -16,9 +16,12 @@ use futures::stream::FuturesUnordered;
 use futures::task::AtomicWaker;
 use futures::{FutureExt as _, StreamExt as _};
 use tokio::task::coop::unconstrained;
+use tokio::task::yield_now;
 
 /// How often the calls and the connection take turns before other tasks may run.
 const TURNS_MAX: usize = 4;
+/// With this many calls in progress, a connection lets other tasks run before it responds.
+const BUSY_CALLS: usize = 4;
 
 /// The executor of one connection. The connection's limit on streams bounds its calls.
 #[derive(Clone, Default)]
@@ -41,45 +44,48 @@ impl Executor {
         let mut connection = pin!(connection);
         let mut calls = FuturesUnordered::new();
         let task = Arc::new(Task {
-            state: AtomicU8::new(CONNECTION),
+            state: AtomicU8::new(CONNECTION | RUNNING),
             waker: AtomicWaker::new(),
         });
         let [calls_waker, connection_waker] =
             [CALLS, CONNECTION].map(|part| Waker::from(Arc::new(Part(Arc::clone(&task), part))));
-        poll_fn(|cx| {
-            task.waker.register(cx.waker());
-            task.state.fetch_or(RUNNING, AcqRel);
-            for _ in 0..TURNS_MAX {
-                if task.take(CALLS) {
-                    // The task's budget is left to the socket.
-                    let cx = &mut Context::from_waker(&calls_waker);
-                    while let Poll::Ready(Some(_)) = unconstrained(calls.next()).poll_unpin(cx) {}
+        let mut turns = 0;
+        loop {
+            if task.take(CALLS) {
+                // The task's budget is left to the socket.
+                let cx = &mut Context::from_waker(&calls_waker);
+                while let Poll::Ready(Some(_)) = unconstrained(calls.next()).poll_unpin(cx) {}
+            }
+            if task.take(CONNECTION) {
+                let polled = connection
+                    .as_mut()
+                    .poll(&mut Context::from_waker(&connection_waker));
+                for call in self.arrivals().drain(..) {
+                    // As in a task of its own, a panic ends only that call.
+                    calls.push(AssertUnwindSafe(call).catch_unwind());
+                    task.state.fetch_or(CALLS, AcqRel);
                 }
-                if task.take(CONNECTION) {
-                    let ended = connection
-                        .as_mut()
-                        .poll(&mut Context::from_waker(&connection_waker));
-                    for call in self.arrivals().drain(..) {
-                        // As in a task of its own, a panic ends only that call.
-                        calls.push(AssertUnwindSafe(call).catch_unwind());
-                        task.state.fetch_or(CALLS, AcqRel);
-                    }
-                    if ended.is_ready() {
-                        return ended;
-                    }
-                }
-                if task
-                    .state
-                    .compare_exchange(RUNNING, 0, AcqRel, Acquire)
-                    .is_ok()
-                {
-                    return Poll::Pending;
+                if let Poll::Ready(output) = polled {
+                    return output;
                 }
             }
-            cx.waker().wake_by_ref();
-            Poll::Pending
-        })
-        .await
+            turns += 1;
+            if task
+                .state
+                .compare_exchange(RUNNING, 0, AcqRel, Acquire)
+                .is_ok()
+            {
+                turns = 0;
+                // A sale that answers one batch has just proposed the next. If Raft sends that batch first, the
+                // followers sync it while these responses are encoded.
+                if task.woken().await & CALLS != 0 && calls.len() >= BUSY_CALLS {
+                    yield_now().await;
+                }
+            } else if turns == TURNS_MAX {
+                turns = 0;
+                yield_now().await;
+            }
+        }
     }
 
     fn arrivals(&self) -> MutexGuard<'_, Vec<BoxFuture<'static, ()>>> {
@@ -109,6 +115,18 @@ struct Task {
 }
 
 impl Task {
+    /// Waits until a part is woken, and returns the parts that are.
+    async fn woken(&self) -> u8 {
+        poll_fn(|cx| {
+            self.waker.register(cx.waker());
+            if self.state.load(Acquire) == 0 {
+                return Poll::Pending;
+            }
+            Poll::Ready(self.state.fetch_or(RUNNING, AcqRel))
+        })
+        .await
+    }
+
     fn take(&self, part: u8) -> bool {
         self.state.fetch_and(!part, AcqRel) & part != 0
     }
@@ -149,6 +167,27 @@ mod tests {
             responses.recv_many(&mut Vec::new(), 300).await
         };
         assert_eq!(executor.clone().run(connection).now_or_never(), Some(299));
+    }
+
+    #[tokio::test]
+    async fn ready_tasks_run_before_a_batch_of_responses() {
+        let executor = Executor::default();
+        let (record, mut events) = mpsc::channel(BUSY_CALLS + 1);
+        let (commit, committed) = tokio::sync::watch::channel(());
+        for _ in 0..BUSY_CALLS {
+            let (record, mut committed) = (record.clone(), committed.clone());
+            executor.announce(true);
+            executor.execute(async move {
+                committed.changed().await.unwrap();
+                record.try_send("response").unwrap();
+            });
+        }
+        tokio::spawn(executor.run(std::future::pending::<()>()));
+        yield_now().await;
+        commit.send_replace(());
+        tokio::spawn(async move { record.try_send("proposal").unwrap() });
+        assert_eq!(events.recv().await, Some("proposal"));
+        assert_eq!(events.recv().await, Some("response"));
     }
 
     #[tokio::test]
