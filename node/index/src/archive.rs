@@ -100,7 +100,7 @@ impl Archive {
             batch.remove(keys::short_chunk(number));
         }
         all.extend(rows);
-        all.sort_by_key(|filed| filed.row.place());
+        all.sort_by_cached_key(|filed| filed.row.place());
         let full = all.len() - all.len() % CHUNK_ROWS;
         let rest = all.split_off(full);
         for rows in all.chunks(CHUNK_ROWS) {

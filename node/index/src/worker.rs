@@ -26,6 +26,11 @@ const DRAIN_CHANGES: usize = 40_000;
 /// A drain writes a watermark for each sale it touched: after one of so many there is a tick's pause.
 const COVERS_PER_TICK: usize = 100;
 const PAUSE_TICKS_MAX: u64 = TICKS_PER_S / 2;
+/// After this many changes of a few sales, the next drain waits. Most rows then go straight into full chunks, instead
+/// of being written twice. The batches of more sales could fill the feed meanwhile.
+pub(super) const BUSY_CHANGES: usize = 512;
+const BUSY_SALES_MAX: usize = 8;
+const BUSY_PAUSE_TICKS: u64 = 4;
 /// Time for the changes of a rush to be passed on, before an empty feed means that none is left.
 const AFTER_RUSH_TICKS: u64 = 3;
 /// How often revisions are compared, and for how many sales at a time.
@@ -259,7 +264,11 @@ impl Worker {
         let folded = drain.finish()?;
         self.metrics.write(taken, folded.rows);
         self.budget -= folded.rows as i64;
-        let pause = (folded.covers.len() / COVERS_PER_TICK) as u64;
+        let pause = if taken >= BUSY_CHANGES && folded.covers.len() <= BUSY_SALES_MAX {
+            BUSY_PAUSE_TICKS
+        } else {
+            (folded.covers.len() / COVERS_PER_TICK) as u64
+        };
         if taken < DRAIN_CHANGES {
             self.drain_tick = self.tick + pause.min(PAUSE_TICKS_MAX);
         }

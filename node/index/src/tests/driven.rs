@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 
 use super::super::TICKS_PER_S;
 use super::super::store::Each;
-use super::super::worker::Rest;
+use super::super::worker::{BUSY_CHANGES, Rest};
 use super::super::{
     Batch, Cause, Config, Index, IndexMetrics, IndexStore, Kind, MemoryStore, Opener, Page, Query,
     QueryFault, SledOpener, StoreFault,
@@ -180,6 +180,28 @@ async fn a_sale_that_is_in_doubt_again_and_again_is_left_alone_for_longer() {
         driven.ticks(1).await;
     }
     assert_eq!(driven.metrics.rebuilds(Cause::Gap), 10);
+    driven.stop().await;
+}
+
+#[tokio::test]
+async fn busy_sale_is_written_less_often() {
+    let town = Town::with(&[1, 2]);
+    let driven = Driven::in_memory(&town);
+    driven.ticks(3).await;
+    for _ in 0..BUSY_CHANGES {
+        driven.act(1, HOLD).await;
+    }
+    driven.ticks(2).await;
+    driven.act(2, HOLD).await;
+    for (ticks, rows) in [(2, 0), (2, 1)] {
+        driven.ticks(ticks).await;
+        let query = Query {
+            kind: Kind::Holds,
+            event: Some(SaleId(2)),
+            ..Query::default()
+        };
+        assert_eq!(driven.index.search(query).await.unwrap().rows.len(), rows);
+    }
     driven.stop().await;
 }
 
