@@ -169,3 +169,33 @@ impl State {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+    use proto::channel::v1::{ConfirmHoldRequest, ConfirmHoldResponse};
+
+    use super::*;
+
+    #[test]
+    fn call_succeeds_only_with_a_message_and_trailers() {
+        let client = Minimal::new("node", b"Bearer key");
+        let mut calls = [(); 4].map(|()| Box::pin(client.call(ConfirmHoldRequest::default())));
+        let mut poll = || calls.each_mut().map(|call| call.as_mut().now_or_never());
+        assert_eq!(poll(), [None, None, None, None]);
+        let mut node = State::default();
+        for stream in [1, 5, 7] {
+            node.send(DATA, 0, stream, |out| out.put_slice(&[0; 5]));
+        }
+        node.send(HEADERS, END_STREAM, 1, |_| ());
+        node.send(HEADERS, END_STREAM, 3, |_| ());
+        node.send(RESET, 0, 5, |out| out.put_u32(0));
+        let mut input = BytesMut::new();
+        for byte in node.output {
+            input.put_u8(byte);
+            client.state.borrow_mut().receive(&mut input).unwrap();
+        }
+        let done = Some(ConfirmHoldResponse::default());
+        assert_eq!(poll(), [Some(done), Some(None), Some(None), None]);
+    }
+}
