@@ -32,7 +32,8 @@ BENCH = {
     "unary": f"--workload=hot --mode=unary --concurrency={OUTSTANDING} --threads=1",
     "threads": f"--workload=hot --mode=unary --concurrency={OUTSTANDING} --threads=2",
     "lone": network.LOADS["lone"],
-    **{workload: f"--workload={workload}" for workload in ("uniform", "page", "checkout", "hot", "many")},
+    "page": "--workload=page --concurrency=2048",
+    **{workload: f"--workload={workload}" for workload in ("uniform", "checkout", "hot", "many")},
 }
 NETWORK = {"deep-0": ("deep", 0), "deep-30": ("deep", 30), "lone-30": ("lone", 30)}
 # Runs that a row compares are close together, because a shared machine's speed drifts.
