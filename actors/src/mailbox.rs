@@ -160,6 +160,12 @@ impl<M, N> Mailbox<M, N> {
         self.is_lulled.load(Ordering::Acquire)
     }
 
+    /// Prefetches the lock and the doorbell.
+    pub fn warm(&self) {
+        std::hint::black_box((self.queues.is_poisoned(), self.messages_max));
+        std::hint::black_box((self.is_lulled(), self.is_stopped()));
+    }
+
     pub fn is_stopped(&self) -> bool {
         self.bell.stopped.load(Ordering::SeqCst)
     }

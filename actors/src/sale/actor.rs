@@ -233,6 +233,7 @@ impl Actor for SaleActor {
 async fn answer(mut worker: Worker) {
     let shared = Arc::clone(&worker.owner.shared);
     while shared.mailbox.rung().await {
+        worker.owner.warm();
         shared.mailbox.take(&mut worker.inbox);
         while one_round(&mut worker) {
             tokio::task::yield_now().await;

@@ -33,6 +33,14 @@ impl Piece {
         }
     }
 
+    /// Prefetches the call IDs and the start of the caller's state.
+    pub fn warm(&self) {
+        std::hint::black_box((
+            self.call_ids.get(0),
+            self.answers.as_ref().map(Arc::strong_count),
+        ));
+    }
+
     pub fn answer_unknown(&mut self) {
         self.answer_all(put_unknown);
     }

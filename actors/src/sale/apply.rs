@@ -123,6 +123,10 @@ impl Owner {
                 .observe_changes(self.size, &self.changes);
         }
         self.change_log.push(&self.changes);
+        // A watcher counts itself, and then asks through the mailbox before it waits.
+        if self.shared.watchers.load(Ordering::Relaxed) > 0 {
+            self.change_log.wake();
+        }
         self.around.rush.count(self.changes.len());
         self.around.feed.offer(self.id, &self.changes);
         self.changes.clear();

@@ -58,7 +58,8 @@ pub(crate) struct ChangeLog {
     kept_max: usize,
     /// Everything after this revision is kept.
     from: Revision,
-    to: watch::Sender<Revision>,
+    to: Revision,
+    moved: watch::Sender<Revision>,
     /// What was asked for last, since the last change.
     asked: Option<Asked>,
 }
@@ -73,13 +74,14 @@ const CHANGES_AT_ONCE: usize = 4096;
 
 impl ChangeLog {
     pub fn new(at: Revision, kept_max: usize) -> (ChangeLog, watch::Receiver<Revision>) {
-        let (to, moved) = watch::channel(at);
+        let (sender, moved) = watch::channel(at);
         (
             ChangeLog {
                 ring: VecDeque::new(),
                 kept_max,
                 from: at,
-                to,
+                to: at,
+                moved: sender,
                 asked: None,
             },
             moved,
@@ -91,7 +93,7 @@ impl ChangeLog {
         black_box(self.ring.back().map(|change| change.revision));
     }
 
-    /// Adds the changes of one batch.
+    /// Adds the changes of one batch. Watchers learn of them from `wake`.
     pub fn push(&mut self, changes: &[Change]) {
         let Some(last) = changes.last() else { return };
         self.asked = None;
@@ -106,7 +108,7 @@ impl ChangeLog {
             self.from = gone.revision;
         }
         self.ring.extend(kept.iter().map(WatchedChange::from));
-        self.tell(last.revision);
+        self.to = last.revision;
     }
 
     /// The changes that came first after `after`.
@@ -114,7 +116,7 @@ impl ChangeLog {
         if after < self.from {
             return Err(WatchFailure::Compacted);
         }
-        if after > *self.to.borrow() {
+        if after > self.to {
             return Err(WatchFailure::FromTheFuture);
         }
         if let Some(asked) = &self.asked
@@ -137,23 +139,13 @@ impl ChangeLog {
         self.ring = VecDeque::new();
         self.asked = None;
         self.from = at;
-        self.tell(at);
+        self.to = at;
+        self.wake();
     }
 
     /// Has the watchers ask again.
     pub fn wake(&self) {
-        self.to.send_modify(|_| ());
-    }
-
-    /// Most sales are watched by nobody: then there is nobody to wake.
-    fn tell(&self, at: Revision) {
-        // One receiver is the handle's, from which watchers clone theirs; who clones it asks for
-        // what there is before waiting.
-        let is_watched = self.to.receiver_count() > 1;
-        self.to.send_if_modified(|to| {
-            *to = at;
-            is_watched
-        });
+        self.moved.send_replace(self.to);
     }
 }
 

@@ -95,7 +95,7 @@ impl SaleHandle {
     /// Proposes one command of any length; answered once, under call id 0, as calls are.
     pub fn import(&self, document: log::Document, answers: Arc<dyn Answers>, deadline: Instant) {
         let caller = Piece::new(answers, [0].into_iter().collect(), deadline);
-        let import = Message::Document(Import { document, caller });
+        let import = Message::Document(Box::new(Import { document, caller }));
         let Err(refused) = self.shared.mailbox.try_send(import) else {
             return;
         };
@@ -103,8 +103,8 @@ impl SaleHandle {
             Unsent::Full(message) => (FailureReason::Busy, message),
             Unsent::Closed(message) => (FailureReason::NoLeader, message),
         };
-        if let Message::Document(Import { mut caller, .. }) = message {
-            caller.answer_failed(reason, 0);
+        if let Message::Document(mut import) = message {
+            import.caller.answer_failed(reason, 0);
         }
     }
 
@@ -187,6 +187,7 @@ impl SaleHandle {
 
     pub(crate) async fn restore(&self, part: SalePart) -> Result<(), ReadFailure> {
         let (done, restored) = oneshot::channel();
+        let part = Box::new(part);
         self.send(Message::Restore { part, done }).await?;
         restored.await.map_err(|_| ReadFailure::Stopped)
     }

@@ -33,6 +33,13 @@ impl InFlights {
         self.proposals.len()
     }
 
+    /// Returns the callers of the proposal that is expected to commit next.
+    pub fn next_callers(&self) -> &[Piece] {
+        self.proposals
+            .front()
+            .map_or(&[], |oldest| &oldest.pieces[..])
+    }
+
     pub fn push(&mut self, in_flight: InFlight) {
         self.proposals.push_back(in_flight);
     }

@@ -17,9 +17,10 @@ use super::owner::Owner;
 use crate::calls::Calls;
 use crate::codec::answer::FailureReason;
 
+/// Rare contents are boxed, because every call and delivery is copied at the size of the largest.
 pub(crate) enum Message {
     Calls(Calls),
-    Document(Import),
+    Document(Box<Import>),
     /// A committed part for this sale.
     Deliver(Delivery),
     /// Leadership was proved (or not) after the refusals that wait had arrived.
@@ -29,7 +30,7 @@ pub(crate) enum Message {
     Fence(bool),
     /// Becomes what a snapshot says.
     Restore {
-        part: SalePart,
+        part: Box<SalePart>,
         done: oneshot::Sender<()>,
     },
     /// Reads the sale after everything delivered before it, and answers whoever asked.
@@ -59,7 +60,7 @@ pub(crate) enum DeliveryBody {
         records: Bytes,
     },
     /// One command of any length.
-    Document(log::Document),
+    Document(Box<log::Document>),
     /// Take up a frozen sale again.
     Release,
 }

@@ -145,13 +145,13 @@ impl Owner {
         }
         match message {
             Message::Calls(calls) => self.take_in(calls),
-            Message::Document(import) => self.bring_in(import),
+            Message::Document(import) => self.bring_in(*import),
             Message::Deliver(delivery) => self.deliver(delivery),
             Message::Proved(proof) => self.on_proved(proof.is_ok()),
             Message::Lead(term) => self.lead(term),
             Message::Fence(is_fenced) => self.fence(is_fenced),
             Message::Restore { part, done } => {
-                self.restore(part);
+                self.restore(*part);
                 let _ = done.send(());
             }
             Message::Look(look) | Message::Glance(look) => look(self),

@@ -129,7 +129,7 @@ impl Tail {
                 count: *count,
                 records: records.clone(),
             }),
-            DeliveryBody::Document(document) => log::part::Body::Document(document.clone()),
+            DeliveryBody::Document(document) => log::part::Body::Document((**document).clone()),
             // Nothing to a sale that is not frozen.
             DeliveryBody::Release => return Ok(()),
         };

@@ -2,9 +2,12 @@
 
 use std::collections::VecDeque;
 use std::hint::black_box;
+use std::sync::atomic::Ordering::Relaxed;
 
 use domain::Sale;
 
+use super::answering::Piece;
+use super::handle::Shared;
 use super::message::{Delivery, DeliveryBody, Message};
 use super::owner::{Owner, State};
 use crate::codec::record::{self, Records};
@@ -13,7 +16,37 @@ use crate::codec::record::{self, Records};
 pub(super) const WARMED_AT_ONCE: u32 = 32;
 const CACHE_LINE_BYTES: usize = 64;
 
+impl Shared {
+    /// Prefetches what a delivery updates. Its atomic operations would otherwise take their cache misses one by one.
+    pub fn warm(&self) {
+        self.mailbox.warm();
+        black_box((self.handed_over.load(Relaxed), self.watchers.load(Relaxed)));
+        black_box(self.is_listed.load(Relaxed));
+    }
+}
+
 impl Owner {
+    /// Prefetches what every round reads.
+    pub(super) fn warm(&self) {
+        black_box((
+            self.term,
+            self.is_fenced,
+            self.applied_index,
+            self.around.proposer,
+        ));
+        black_box((
+            self.stalled.is_some(),
+            self.waiting.len(),
+            self.changes.len(),
+        ));
+        black_box(self.in_flight.next_callers().len());
+        if let State::Live { sale, .. } = &self.state {
+            black_box((sale.level(), sale.next_deadline_ms(), sale.free_to_admit()));
+            black_box((sale.vault().ledger().erasures, sale.sale_closes_ms()));
+            black_box(sale.policy().entry.ways.is_empty());
+        }
+    }
+
     /// Prefetches for the short deliveries at the front of the queue, and returns how many messages that covers.
     pub(super) fn warm_for(&self, queue: &VecDeque<Message>) -> usize {
         let State::Live { sale, journal } = &self.state else {
@@ -31,6 +64,7 @@ impl Owner {
             }
         }
         if messages > 0 {
+            self.in_flight.next_callers().iter().for_each(Piece::warm);
             sale.warm();
             journal.warm();
             self.change_log.warm();

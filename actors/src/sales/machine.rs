@@ -178,7 +178,7 @@ impl GroupSales {
             }
             Some(log::part::Body::Document(document)) => {
                 check_kind(document.kind).map_err(|why| MachineFault::Unreadable { index, why })?;
-                DeliveryBody::Document(document)
+                DeliveryBody::Document(Box::new(document))
             }
             Some(log::part::Body::ReleaseSale(log::ReleaseSale {})) => DeliveryBody::Release,
             Some(log::part::Body::RaiseLevel(raise)) => {
@@ -229,6 +229,14 @@ impl GroupSales {
         parts: Vec<CommandsPart<'_>>,
     ) -> Result<(), MachineFault> {
         let mut registry = self.registry.lock().await;
+        let sales = parts
+            .iter()
+            .filter_map(|part| registry.sales.get(&SaleId(part.sale_id)));
+        // All lookups come first, so that nothing stands between the cache misses.
+        let sales: Vec<&SaleHandle> = sales.collect();
+        for sale in &sales {
+            sale.shared.warm();
+        }
         for part in parts {
             self.check_records(index, part.records)?;
             let delivery = Delivery {
