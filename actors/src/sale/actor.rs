@@ -157,6 +157,7 @@ pub(crate) async fn spawn(
         next_proposal: 1,
         waiting: Default::default(),
         in_flight: InFlights::default(),
+        batch_target: 0,
         stalled: None,
         refusals: Default::default(),
         expiring: false,

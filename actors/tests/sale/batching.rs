@@ -4,10 +4,17 @@ use std::time::Duration;
 
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
+use actors::sale::Summary;
 use actors::{Config, SaleHandle};
 use domain::rules::SaleRules;
 
 use crate::solo::*;
+
+/// Reads twice, because a sale proposes at the end of the round that answers the first read.
+async fn settled(sale: &SaleHandle) -> Summary {
+    sale.summary().await.expect("reads");
+    sale.summary().await.expect("reads")
+}
 
 fn submit_holds(solo: &Solo, sale: &SaleHandle, count: usize) -> Collected {
     let mut records = Vec::new();
@@ -40,7 +47,7 @@ async fn only_full_batches_deepen_the_pipeline() {
     ];
     for (calls, in_flight) in steps {
         submit_holds(&solo, &sale, calls);
-        assert_eq!(sale.summary().await.expect("reads").in_flight, in_flight);
+        assert_eq!(settled(&sale).await.in_flight, in_flight);
     }
 }
 
@@ -58,5 +65,29 @@ async fn calls_behind_a_proposal_wake_the_actor_only_as_a_batch() {
     solo.commit(true);
     for mut answers in callers {
         assert!(matches!(answers.next().await.1, Answer::Done { .. }));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn small_batch_lingers_at_peak_load_until_a_call_or_a_tick() {
+    let solo = Solo::start(Config::default(), Faults::default()).await;
+    let sale = solo.open_sale(1, 600, &SaleRules::default()).await;
+    let waiting = async || settled(&sale).await.waiting_commands;
+    submit_holds(&solo, &sale, 5000);
+    tokio::time::sleep(Duration::from_millis(110)).await;
+    assert!(solo.sales.rush().is_on());
+    for is_joined in [true, false] {
+        solo.commit(false);
+        let mut first = submit_holds(&solo, &sale, 1);
+        assert_eq!(waiting().await, 0);
+        let mut second = submit_holds(&solo, &sale, 1);
+        solo.commit(true);
+        first.next().await;
+        assert_eq!(waiting().await, 1);
+        if is_joined {
+            submit_holds(&solo, &sale, 1);
+            assert_eq!(waiting().await, 0);
+        }
+        assert!(matches!(second.next().await.1, Answer::Done { .. }));
     }
 }
