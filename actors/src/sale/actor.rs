@@ -158,6 +158,7 @@ pub(crate) async fn spawn(
         waiting: Default::default(),
         in_flight: InFlights::default(),
         batch_target: 0,
+        slow_commits: Some(0),
         stalled: None,
         refusals: Default::default(),
         expiring: false,

@@ -49,6 +49,9 @@ const PARTIAL_COMMANDS_MIN: usize = 128;
 const PARTIAL_BATCHES_MAX: usize = 4;
 /// The largest batch worth lingering for. Beyond it, the commands cost more than their batch.
 const TARGET_COMMANDS_MAX: usize = 16;
+/// A quorum is distant if no commit was faster than this, of at least `SLOW_COMMITS_MIN`.
+const SLOW_COMMIT_MS: u64 = 15;
+const SLOW_COMMITS_MIN: u8 = 8;
 
 impl Owner {
     pub(super) fn close_batches(&mut self) {
@@ -76,6 +79,7 @@ impl Owner {
         match self.in_flight.len() {
             0 => self.has_waiting(self.batch_target, config.batch_bytes),
             in_flight if in_flight >= config.in_flight => false,
+            _ if self.may_overlap() => !self.waiting.is_empty(),
             1..PARTIAL_BATCHES_MAX => self.has_waiting(self.partial_commands_min(), usize::MAX),
             // A short queue is meant to bound latency, so the pipeline does not outgrow it.
             in_flight => {
@@ -85,10 +89,31 @@ impl Owner {
         }
     }
 
+    /// Returns whether a batch of any size may follow those in flight. With a distant quorum, that saves its callers a
+    /// round trip. Half of the pipeline stays free for full batches.
+    fn may_overlap(&self) -> bool {
+        let (config, slots) = (&self.around.config, 2 * self.in_flight.len());
+        self.slow_commits >= Some(SLOW_COMMITS_MIN)
+            && slots < config.in_flight
+            && slots * config.batch_commands < config.queue_commands
+            && !self.around.rush.is_on()
+    }
+
+    /// One fast commit shows that later delays come from load, which small batches would make worse.
+    pub(super) fn time_commit(&mut self, proposed_at_ms: u64) {
+        if let Some(commits) = self.slow_commits {
+            let is_slow = self.now_ms().saturating_sub(proposed_at_ms) >= SLOW_COMMIT_MS;
+            self.slow_commits = is_slow.then_some(commits.saturating_add(1));
+        }
+    }
+
     /// Returns how many commands must arrive before another batch can follow those in flight. Fewer need not wake the
     /// actor: the next delivery or alarm does. A sale with a waiting room times each call from its arrival.
     pub(super) fn commands_awaited(&self) -> Option<usize> {
-        let is_batching = self.in_flight.len() > 0 && self.term.is_some() && !self.has_room();
+        let is_batching = self.in_flight.len() > 0
+            && self.term.is_some()
+            && !self.has_room()
+            && !self.may_overlap();
         let queued = self.shared.queued.load(Ordering::Relaxed);
         if self.is_lingering() {
             return Some(self.batch_target.saturating_sub(queued));

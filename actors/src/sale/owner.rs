@@ -91,6 +91,8 @@ pub(crate) struct Owner {
     pub(super) in_flight: InFlights,
     /// The commands that the next batch waits for, until the next tick at most. See `set_batch_target`.
     pub(super) batch_target: usize,
+    /// The commits of this term, as long as all were slow. See `may_overlap`.
+    pub(super) slow_commits: Option<u8>,
     /// Closed, but the group's queue was full.
     pub(super) stalled: Option<(InFlight, Bytes)>,
     pub(super) refusals: Refusals,
@@ -222,6 +224,7 @@ impl Owner {
             return;
         }
         self.term = term;
+        self.slow_commits = Some(0);
         self.turnstile = Turnstile::default();
         self.expiring = false;
         // What was proposed in the old term is answered when its proposal's fate is told.

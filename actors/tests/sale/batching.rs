@@ -1,5 +1,6 @@
 //! When a leader proposes the calls that wait.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actors::codec::answer::Answer;
@@ -90,4 +91,30 @@ async fn small_batch_lingers_at_peak_load_until_a_call_or_a_tick() {
         }
         assert!(matches!(second.next().await.1, Answer::Done { .. }));
     }
+}
+
+#[tokio::test]
+async fn single_calls_overlap_only_while_every_commit_was_slow() {
+    let solo = Solo::start(Config::default(), Faults::default()).await;
+    let sale = solo.open_sale(1, 10, &SaleRules::default()).await;
+    solo.lead(Some(2)).await;
+    let commit = async |calls: usize, commit_ms: u64| {
+        solo.commit(false);
+        let (mut callers, mut in_flight) = (Vec::new(), 0);
+        for _ in 0..calls {
+            callers.push(submit_holds(&solo, &sale, 1));
+            in_flight = settled(&sale).await.in_flight;
+        }
+        solo.clock.0.fetch_add(commit_ms, Ordering::SeqCst);
+        solo.commit(true);
+        for mut answers in callers {
+            answers.next().await;
+        }
+        in_flight
+    };
+    for _ in 0..8 {
+        commit(1, 30).await;
+    }
+    assert_eq!(commit(20, 1).await, 16);
+    assert_eq!(commit(20, 30).await, 1);
 }
