@@ -53,6 +53,14 @@ impl<V: Clone> IdTable<V> {
         lines.add(self.index.home(hash_id(self.seed, id)));
     }
 
+    /// Returns the place that probably has this id, without reading it. See `Sale::warm`.
+    #[inline]
+    pub(crate) fn likely(&self, id: u128) -> Option<&Option<(u128, V)>> {
+        self.index.find_map(hash_id(self.seed, id), |reference| {
+            self.slab.get(reference as usize)
+        })
+    }
+
     /// Touches the places that the next `count` records will take. See `Sale::warm`.
     #[inline]
     pub(crate) fn warm_vacant(&self, count: usize) {

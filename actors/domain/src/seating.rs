@@ -139,6 +139,17 @@ impl Seating {
         self.holds.warm_vacant(count);
     }
 
+    /// See `Sale::warm_seats`.
+    pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
+        // Best available gives one section after the other, whose rows stay in the cache.
+        if seats
+            .windows(2)
+            .any(|pair| matches!(pair, [a, b] if a.section != b.section))
+        {
+            self.seats.warm_seats(seats);
+        }
+    }
+
     /// See `Sale::warm_for`.
     #[inline]
     pub(crate) fn warm_buyer<'a>(

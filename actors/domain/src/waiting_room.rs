@@ -33,6 +33,7 @@ mod visitors;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+#[cfg(feature = "bugs")]
 use crate::bugs::{Bug, planted};
 use crate::ids::{ChannelId, PartnerId, VisitorId};
 use crate::rejection::PassFault;

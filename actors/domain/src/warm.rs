@@ -8,6 +8,9 @@ pub(crate) fn warm_first<T: Copy>(items: &[T]) {
     black_box(items.first().copied());
 }
 
+/// The most seats that are warmed together.
+pub(crate) const AHEAD: usize = 32;
+
 /// Words that `Lines` reads in one go.
 const LINES_MAX: usize = 96;
 

@@ -12,7 +12,7 @@ pub use crate::compat::in_codec_record::*;
 use std::ops::Range;
 
 use domain::command::{Command, CommandKind, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::sale::{Touches, Upcoming};
 use domain::waiting_room::Token;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -291,6 +291,13 @@ pub fn upcoming(record: &[u8]) -> Option<Upcoming> {
         key: header.key,
         touches,
     })
+}
+
+/// Returns the first seat that a hold names, for `Sale::warm_seats`.
+#[inline]
+pub(crate) fn chosen_seat(record: &[u8]) -> Option<SeatRef> {
+    let at = hold_at(CommandKind::from_number(kind_number(record))?)?;
+    super::command::place_hold::first_seat(record.get(HEADER_LEN + at..)?)
 }
 
 /// Reads a record into a request; lists are put into `scratch`.

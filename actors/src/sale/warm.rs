@@ -5,6 +5,7 @@ use std::hint::black_box;
 use std::sync::atomic::Ordering::Relaxed;
 
 use domain::Sale;
+use domain::ids::SeatRef;
 
 use super::answering::Piece;
 use super::handle::Shared;
@@ -91,10 +92,19 @@ fn commands_of(message: &Message) -> Option<(u32, &[u8])> {
 /// Reads the next records first and touches the sale afterwards, so that nothing stands between the cache misses.
 pub(super) fn warm_next<'a>(sale: &Sale, ahead: impl Iterator<Item = &'a [u8]>) {
     let mut upcoming = [None; WARMED_AT_ONCE as usize];
-    let mut count = 0;
+    let mut seats = [SeatRef {
+        section: 0,
+        seat: 0,
+    }; WARMED_AT_ONCE as usize];
+    let (mut count, mut chosen) = (0, 0);
     for (place, bytes) in upcoming.iter_mut().zip(ahead) {
         *place = record::upcoming(bytes);
         count += 1;
+        if let Some(seat) = record::chosen_seat(bytes) {
+            seats[chosen] = seat;
+            chosen += 1;
+        }
     }
     sale.warm_for(&upcoming[..count]);
+    sale.warm_seats(&seats[..chosen]);
 }

@@ -10,6 +10,7 @@ mod change;
 mod given;
 mod history;
 mod remainder;
+mod warm;
 
 pub(crate) use given::{Given, Owners};
 pub use remainder::Forfeit;
@@ -27,7 +28,6 @@ use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
 use crate::seating::Buyer;
-use crate::warm::Lines;
 
 /// One version with the places of its rules in `Prices::given`.
 #[derive(Clone, Debug)]
@@ -244,17 +244,6 @@ impl Prices {
         self.versions.last().is_none_or(|present| present.sells_all)
     }
 
-    /// Touches the place that a new order will take; see `Sale::warm_for`.
-    #[inline]
-    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
-        self.of_orders.warm_id(order.0, lines);
-    }
-
-    #[inline]
-    pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
-        self.of_holds.warm_id(hold.0, lines);
-    }
-
     /// Returns for each line of a hold the categories in which its tickets are not sold.
     /// `counts` says how many tickets the lines have.
     pub(crate) fn closed(&self, wishes: &PurchaseOptions, counts: &[u16]) -> Vec<Vec<u16>> {
@@ -398,8 +387,8 @@ impl Prices {
             self.settle_codes(Arc::make_mut(&mut price), None);
         }
         self.count(&price, Some(buyer), true);
-        // A price from the cache is shared already.
-        if Arc::strong_count(&price) == 1 {
+        // A price that has more owners than this hold and the cache is shared already.
+        if Arc::strong_count(&price) <= 2 {
             match self.recent.find(|known| *known == price) {
                 Some(known) => price = Arc::clone(known),
                 None => self.recent.add(Arc::clone(&price)),

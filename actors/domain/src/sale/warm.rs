@@ -1,7 +1,7 @@
 //! Touches the memory that commands will need, so that cache misses overlap instead of following one another.
 //! Only speed depends on it: nothing here changes the sale.
 
-use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use crate::sale::Sale;
 use crate::warm::Lines;
 
@@ -43,21 +43,24 @@ impl Sale {
 
     /// Touches the holds themselves, which can be found only once their index is at hand.
     fn warm_holds(&self, commands: &[Option<Upcoming>]) {
-        let mut new = 0_usize;
-        Lines::warm(|lines| {
-            for command in commands.iter().flatten() {
-                match command.touches {
-                    Touches::Unknown => {}
-                    Touches::NewHold(..) => new = new.wrapping_add(1),
-                    Touches::NewOrder(hold, _) => {
-                        if let Some(hold) = self.seating.hold(hold) {
-                            lines.add(&hold.deadline_ms);
-                        }
-                    }
-                }
-            }
-        });
+        let touches = commands.iter().flatten().map(|command| command.touches);
+        let new = touches
+            .clone()
+            .filter(|it| matches!(it, Touches::NewHold(..)))
+            .count();
+        self.seating.warm_sales(touches.filter_map(|it| match it {
+            Touches::NewOrder(hold, _) => Some(hold),
+            Touches::Unknown | Touches::NewHold(..) => None,
+        }));
         self.seating.warm_new_holds(new);
+        if let Some(prices) = self.orders.prices() {
+            prices.warm_new_holds(new);
+        }
+    }
+
+    /// Touches the rows of up to 32 seats that buyers have chosen. Seats that do not exist are ignored.
+    pub fn warm_seats(&self, seats: &[SeatRef]) {
+        self.seating.warm_seats(seats);
     }
 
     fn name_lines<'a>(&'a self, commands: &[Option<Upcoming>], lines: &mut Lines<'a>) {

@@ -101,6 +101,12 @@ impl Finder {
         }
     }
 
+    /// Touches what `mark` reads.
+    #[inline]
+    pub(crate) fn warm_stretch(&self, stretch: u32) {
+        core::hint::black_box(self.waits.get(stretch as usize).copied());
+    }
+
     /// Brings tree `size` up to date.
     fn refresh(&mut self, layout: &Layout, words: &[Word], size: u16) {
         let bit = 1_u16.wrapping_shl(u32::from(size));

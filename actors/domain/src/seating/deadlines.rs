@@ -10,6 +10,7 @@ use core::hint::black_box;
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::ids::HoldId;
+use crate::warm::Lines;
 
 /// Gaps that are tolerated beside as many holds; more are closed.
 const GAPS_MIN: usize = 1_024;
@@ -38,6 +39,16 @@ impl Deadlines {
     pub(crate) fn warm(&self) {
         black_box(self.line.front().copied());
         black_box(self.line.back().copied());
+    }
+
+    /// Touches what `remove` changes.
+    #[inline]
+    pub(crate) fn warm_place<'a>(&'a self, place: Place, lines: &mut Lines<'a>) {
+        if let Place::Line(number) = place
+            && let Some((deadline_ms, _)) = self.line.get(number.wrapping_sub(self.first) as usize)
+        {
+            lines.add(deadline_ms);
+        }
     }
 
     /// `is_usual` is a hint: the hold lives as long as most.

@@ -3,7 +3,7 @@
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
 use crate::hold::Hold;
-use crate::ids::{HoldId, PartnerId};
+use crate::ids::{HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::seating::Seating;
@@ -295,6 +295,34 @@ impl Seating {
             }
         }
         expired
+    }
+
+    /// Touches holds that are about to be sold, and then their deadlines and seats. See `Sale::warm_for`.
+    pub(crate) fn warm_sales(&self, ids: impl Iterator<Item = HoldId>) {
+        let mut holds = [None; crate::warm::AHEAD];
+        for (kept, id) in holds.iter_mut().zip(ids) {
+            *kept = self.holds.likely(id.0);
+        }
+        let holds = holds.iter().copied().flatten().flatten();
+        for (id, kept) in holds.clone() {
+            // A record spans several cache lines.
+            core::hint::black_box((*id, kept.hold.deadline_ms, kept.place));
+        }
+        let mut seats = [SeatRef {
+            section: 0,
+            seat: 0,
+        }; crate::warm::AHEAD];
+        let mut count = 0_usize;
+        Lines::warm(|lines| {
+            for (seat, (_, kept)) in seats.iter_mut().zip(holds) {
+                self.deadlines.warm_place(kept.place, lines);
+                if let Some(run) = kept.hold.seats.as_slice().first() {
+                    (seat.section, seat.seat) = (run.section, run.first);
+                }
+                count = count.wrapping_add(1);
+            }
+        });
+        self.warm_seats(seats.get(..count).unwrap_or_default());
     }
 
     /// See `Sale::warm`: one pass for each read that waits for the one before.

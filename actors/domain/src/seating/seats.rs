@@ -16,7 +16,7 @@ use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::best_available::Finder;
 use crate::venue::{Venue, VenueFault};
-use crate::warm::warm_first;
+use crate::warm::{AHEAD, Lines, warm_first};
 
 /// The planes of up to 64 seats of one stretch, indexed by `SeatState`. A seat's bit is set in
 /// exactly one of them; bits past the stretch's end are set in none, so they are never free.
@@ -109,6 +109,25 @@ impl Seats {
         warm_first(&self.tallies);
         warm_first(&self.group_tallies);
         self.finder.warm();
+    }
+
+    /// See `Sale::warm_seats`: one pass for each read that waits for the one before.
+    pub(crate) fn warm_seats(&self, seats: &[SeatRef]) {
+        let mut ids = [None; AHEAD];
+        for (id, seat) in ids.iter_mut().zip(seats) {
+            *id = self.layout.stretch_of(*seat);
+        }
+        Lines::warm(|lines| {
+            for id in ids.into_iter().flatten() {
+                self.finder.warm_stretch(id);
+                if let Some(stretch) = self.layout.stretches.get(id as usize)
+                    && let Some([free, .., blocked]) = self.words.get(stretch.word as usize)
+                {
+                    lines.add(free);
+                    lines.add(blocked);
+                }
+            }
+        });
     }
 
     /// The state of a seat; `None` if the venue has no such seat.

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use domain::ids::{BuyerId, HoldId};
+use domain::ids::{BuyerId, HoldId, SeatRef};
 use domain::waiting_room::Token;
 
 use super::{Malformed, SAYS_MORE, Scratch, decode_seat, decode_ttl, options, put_seat};
@@ -97,6 +97,16 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
         }
     }
     wishes.map_or(Ok(()), |wishes| options::encode(wishes, out))
+}
+
+/// Returns the first seat of a hold whose first line names seats.
+#[inline]
+pub(crate) fn first_seat(body: &[u8]) -> Option<SeatRef> {
+    let mut fields = Fields(body.get(FIXED_LEN..)?);
+    if fields.u8()? != LINE_SEATS || fields.u16()? == 0 {
+        return None;
+    }
+    decode_seat(&mut fields)
 }
 
 /// Reads the body of a hold; what a token says stands before it.

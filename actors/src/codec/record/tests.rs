@@ -30,6 +30,11 @@ fn round_trip(command: Command<'_>) {
         let mut scratch = Scratch::default();
         let back = decode(record, &mut scratch).expect("decodes");
         assert_eq!(Request { hash: 0, ..back }, request);
+        if let Command::PlaceHold(hold) = &request.command
+            && let [HoldLine::Seats { count: 1.. }, ..] = hold.lines
+        {
+            assert_eq!(chosen_seat(record), hold.seats.first().copied());
+        }
     }
     assert!(records.rest().is_empty());
 }
