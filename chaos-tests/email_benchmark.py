@@ -6,13 +6,10 @@ Needs Linux and `pip install grpcio grpcio-tools`.
 """
 
 import argparse
-import asyncio
 import importlib
 import json
-import multiprocessing
 import os
 import re
-import socket
 import subprocess
 import sys
 import tempfile
@@ -23,42 +20,13 @@ from typing import Any
 
 import grpc
 from grpc_tools import protoc
+from on_sale.mail_sink import MailSink, mail_sink
 from peers.processes import LOOPBACK, RunError, free_ports, started, when_ready
 
 PROTO = Path(__file__).resolve().parent.parent / "proto"
 OPERATOR_KEY = os.urandom(16).hex()
 TICKETS = 2
 CLIENTS = 8
-
-
-def serve_smtp(listener: socket.socket, delay_s: float, counts: Any) -> None:
-    """Counts distinct recipients, messages with a PDF, and bytes."""
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # A real server would not use this machine's cores.
-    recipients: set[bytes] = set()
-
-    async def session(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        async def reply(text: bytes) -> None:
-            await asyncio.sleep(delay_s)
-            writer.write(text + b"\r\n")
-
-        recipient = b""
-        await reply(b"220 ready")
-        while (line := await reader.readline()) and not line.startswith(b"QUIT"):
-            if line.startswith(b"RCPT"):
-                recipient = line
-            elif line.startswith(b"DATA"):
-                await reply(b"354 continue")
-                message = await reader.readuntil(b"\r\n.\r\n")
-                recipients.add(recipient)
-                counts[:] = [len(recipients), counts[1] + (b"application/pdf" in message), counts[2] + len(message)]
-            await reply(b"250 ok")
-        await reply(b"221 closing")
-        writer.close()
-
-    async def serve() -> None:
-        await (await asyncio.start_server(session, sock=listener, limit=1 << 24)).serve_forever()
-
-    asyncio.run(serve())
 
 
 def seating_plan(seats: int) -> str:
@@ -134,7 +102,7 @@ def cpu_s(pid: int) -> float:
     return sum(map(int, Path(f"/proc/{pid}/stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
 
 
-def run(options: argparse.Namespace, directory: Path, smtp_port: int, counts: Any) -> None:
+def run(options: argparse.Namespace, directory: Path, sink: MailSink) -> None:
     peer, partner, http = free_ports(3)
     files = {
         "plan.json": seating_plan(TICKETS * options.orders),
@@ -150,7 +118,7 @@ def run(options: argparse.Namespace, directory: Path, smtp_port: int, counts: An
             [[notifications.destinations]]
             name = "email"
             carries = "email"
-            to = "smtp://{LOOPBACK}:{smtp_port}"
+            to = "smtp://{LOOPBACK}:{sink.port}"
             from = "tickets@example.org"
         """,
     }
@@ -184,11 +152,11 @@ def run(options: argparse.Namespace, directory: Path, smtp_port: int, counts: An
         ctl("breakers close post:email")
         with ThreadPoolExecutor(1) as pool:
             during = pool.submit(shop.speed, options.sale_seconds)
-            while counts[0] < options.orders and time.monotonic() < begun + options.limit_s:
+            while sink.update() < options.orders and time.monotonic() < begun + options.limit_s:
                 node.check_running()
                 memory.append(memory_mib(pid))
                 time.sleep(0.1)
-            seconds, (buyers, pdfs, size) = time.monotonic() - begun, counts[:]
+            seconds, buyers, pdfs, size = time.monotonic() - begun, sink.update(), sink.pdfs.total(), sink.bytes
         used_s = cpu_s(pid) - cpu_before_s
         print("sale during:", during.result())
         print("sale after: ", shop.speed(options.sale_seconds))
@@ -208,15 +176,13 @@ def main() -> None:
     parser.add_argument("--sale-seconds", type=float, default=20, help="duration of each measurement of the sale")
     parser.add_argument("--limit-s", type=float, default=300, help="fail if delivery takes longer")
     options = parser.parse_args()
-    counts = multiprocessing.Array("q", 3)
-    with socket.create_server((LOOPBACK, 0)) as listener, tempfile.TemporaryDirectory() as directory:
-        multiprocessing.Process(
-            target=serve_smtp, args=(listener, options.delay_ms / 1000, counts), daemon=True
-        ).start()
+    with tempfile.TemporaryDirectory() as directory, mail_sink(Path(directory), options.delay_ms) as sink:
+        # A real server would not use this machine's cores.
+        os.sched_setscheduler(sink.pid, os.SCHED_IDLE, os.sched_param(0))
         protoc.main(["", f"-I{PROTO}", f"--python_out={directory}", *map(str, PROTO.glob("onsale/channel/v1/*.proto"))])
         sys.path.insert(0, directory)
         try:
-            run(options, Path(directory), listener.getsockname()[1], counts)
+            run(options, Path(directory), sink)
         except RunError as error:
             sys.exit(str(error))
 
