@@ -46,6 +46,7 @@ mod seats;
 mod server;
 mod shop;
 mod sign_in;
+mod template;
 mod terms;
 mod timetable;
 mod token;

@@ -26,6 +26,8 @@ pub struct Response {
     status: StatusCode,
     headers: HeaderMap,
     body: Bytes,
+    /// The compressed body, if the handler already has it.
+    gzip: Option<Bytes>,
 }
 
 impl Response {
@@ -44,6 +46,16 @@ impl Response {
     /// Redirects to a full path or URL.
     pub fn redirect(url: &str) -> Response {
         Response::default().status(303).header("location", url)
+    }
+
+    pub fn body(&self) -> &[u8] {
+        &self.body
+    }
+
+    /// Replaces the body by one whose gzip encoding is known.
+    pub fn with_body(mut self, plain: String, gzip: Vec<u8>) -> Response {
+        (self.body, self.gzip) = (plain.into(), Some(gzip.into()));
+        self
     }
 
     pub fn status(mut self, status: u16) -> Response {
@@ -138,9 +150,11 @@ impl Response {
         if is_packed || self.body.len() < GZIP_BYTES_MIN {
             return None;
         }
-        let mut encoder = GzEncoder::new(Vec::new(), level);
-        encoder.write_all(&self.body).ok()?;
-        let body = encoder.finish().ok()?.into_boxed_slice().into();
+        let body = self.gzip.clone().or_else(|| {
+            let mut encoder = GzEncoder::new(Vec::new(), level);
+            encoder.write_all(&self.body).ok()?;
+            Some(encoder.finish().ok()?.into_boxed_slice().into())
+        })?;
         Some(
             Response {
                 body,

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use crate::offer::{self, Offered};
 use crate::prelude::*;
 
+#[derive(Clone)]
 pub struct Overview {
     pub room: Arc<api::Room>,
     pub offered: Arc<Offered>,

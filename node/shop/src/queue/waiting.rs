@@ -1,5 +1,9 @@
 //! The page of a place in the queue. Its address moves the place to another device.
 
+mod shared;
+
+use std::sync::OnceLock;
+
 use proto::channel::v1::{RoomPhase, VisitorPhase};
 use serde_json::json;
 
@@ -14,6 +18,8 @@ struct Visit {
     overview: Overview,
     /// The engine's own word, if it was asked.
     place: Option<api::Place>,
+    now_ms: u64,
+    form_key: OnceLock<Markup>,
 }
 
 impl Visit {
@@ -49,7 +55,18 @@ impl Visit {
             entry,
             overview,
             place,
+            now_ms: now_ms(),
+            form_key: OnceLock::new(),
         })
+    }
+
+    /// The page's forms can share a key, because they post to different paths.
+    fn form_key(&self, cx: &Context) -> &Markup {
+        self.form_key.get_or_init(|| cx.form_key())
+    }
+
+    fn form(&self, cx: &Context, action: String, body: Markup) -> Markup {
+        html! { form.stack method="post" action=(action) { (self.form_key(cx)) (body) } }
     }
 
     fn phase(&self) -> VisitorPhase {
@@ -100,7 +117,10 @@ pub async fn page(cx: Context) -> Reply {
     {
         entry.remember(&cx, &visit.overview.room);
     }
-    show(&cx, &visit, None).await
+    match shared::page(&cx, &visit).await {
+        Some(response) => Ok(response),
+        None => Box::pin(show(&cx, &visit, None)).await,
+    }
 }
 
 /// Reassures a visitor while this instance cannot read the room.
@@ -167,6 +187,7 @@ pub async fn leave(cx: Context) -> Reply {
     cx.redirect(visit.entry.checked_path(&cx))
 }
 
+/// Whatever this shows of a distant visitor must be among the values or in the key of `shared`.
 async fn show(cx: &Context, visit: &Visit, error: Option<String>) -> Reply {
     let (overview, event) = (&visit.overview, visit.overview.event());
     let is_waiting = visit.phase() == VisitorPhase::Waiting;
@@ -270,10 +291,9 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
 /// Shows the place. `queue.js` keeps the elements with an ID up to date.
 fn progress(cx: &Context, visit: &Visit) -> Markup {
     let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
-    let ((title, note), position, skipped) =
-        (overview.state(cx), visit.position(), visit.skipped(cx));
+    let ((title, note), skipped) = (overview.state(cx), visit.skipped(cx));
     let data = json!({
-        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": NEAR, "now_ms": now_ms(),
+        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": NEAR, "now_ms": visit.now_ms,
         "url": cx.url(entry.path(cx)),
         "room_url": cx.url(format!("/e/{}/room.json", entry.event_id)),
         "room": overview.to_json(cx),
@@ -291,17 +311,7 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
                 p.figure id="countdown" role="timer" {}
                 p id="opening" { (overview.opening(cx)) }
             }
-            div.stack id="position" hidden[position.is_none()] {
-                dl.queue-numbers {
-                    div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.before(room)))) } }
-                    div { dt { (cx.t("queue.wait.title")) } dd id="wait" {
-                        @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
-                    } }
-                }
-                progress id="progress" aria-label=(cx.t("queue.progress")) max=(position.map_or(1, |it| it.place + 1))
-                    value=(position.map_or(0, |it| it.place.saturating_sub(it.ahead))) {}
-            }
-            div id="reach" hidden[!position.is_some_and(|it| it.is_out_of_reach(room))] { (ui::notice(Tone::Warning, cx.t("queue.out_of_reach"))) }
+            (figures(cx, visit))
             p id="skipped" hidden[skipped.is_empty()] { (skipped) }
             div id="offline" hidden { (ui::notice(Tone::Warning, cx.t("queue.offline"))) }
             div id="mismatch" hidden { (ui::notice(Tone::Warning, cx.t("queue.draw.mismatch"))) }
@@ -316,10 +326,28 @@ fn progress(cx: &Context, visit: &Visit) -> Markup {
     }
 }
 
+/// Shows the number of people ahead and the wait.
+fn figures(cx: &Context, visit: &Visit) -> Markup {
+    let (room, position, skipped) = (&*visit.overview.room, visit.position(), visit.skipped(cx));
+    html! {
+        div.stack id="position" hidden[position.is_none()] {
+            dl.queue-numbers {
+                div { dt { (cx.t("queue.ahead")) } dd.figure id="ahead" { (cx.count(position.map_or(0, |it| it.before(room)))) } }
+                div { dt { (cx.t("queue.wait.title")) } dd id="wait" {
+                    @if let Some(it) = position.filter(|_| skipped.is_empty()) { (it.wait(cx, room)) } @else { (cx.t("queue.wait.unknown")) }
+                } }
+            }
+            progress id="progress" aria-label=(cx.t("queue.progress")) max=(position.map_or(1, |it| it.place + 1))
+                value=(position.map_or(0, |it| it.place.saturating_sub(it.ahead))) {}
+        }
+        div id="reach" hidden[!position.is_some_and(|it| it.is_out_of_reach(room))] { (ui::notice(Tone::Warning, cx.t("queue.out_of_reach"))) }
+    }
+}
+
 /// Offers the email, and shows or asks for the names.
 fn preparations(cx: &Context, visit: &Visit) -> Markup {
     let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
-    let email = cx.form(format!("{url}/notify"), html! {
+    let email = visit.form(cx, format!("{url}/notify"), html! {
         (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
         button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
     });
@@ -339,7 +367,7 @@ fn preparations(cx: &Context, visit: &Visit) -> Markup {
             section.card {
                 h2 { (cx.t("queue.names.title")) }
                 @if entry.guests.is_empty() { p.muted { (cx.t("queue.names.optional")) } } @else { (ui::notice(Tone::Success, cx.t("queue.names.saved"))) }
-                (cx.form(format!("{url}/names"), html! {
+                (visit.form(cx, format!("{url}/names"), html! {
                     (names::fields(cx, entry.party, entry.party, &entry.guests))
                     button.button id="save-names" { (cx.t("queue.names.save")) }
                 }))
@@ -367,7 +395,7 @@ fn more(cx: &Context, visit: &Visit) -> Markup {
         details.card {
             summary { (cx.t("queue.leave.title")) }
             p { (cx.t("queue.leave.note")) }
-            (cx.form(cx.url(format!("{path}/leave")), html! { button.button.danger id="leave" { (cx.t("queue.leave.submit")) } }))
+            (visit.form(cx, cx.url(format!("{path}/leave")), html! { button.button.danger id="leave" { (cx.t("queue.leave.submit")) } }))
         }
     }
 }

@@ -1,0 +1,122 @@
+//! Serves the pages of distant visitors from templates, because a crowd's pages differ only in a few values.
+//!
+//! A template is rendered for a made-up visitor and request, so it holds nothing of the visitor who caused it.
+
+use std::sync::OnceLock;
+
+use prost::Message as _;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{Visit, figures, show};
+use crate::cache::{Cache, Value};
+use crate::context::Request;
+use crate::prelude::*;
+use crate::queue::entry::Entry;
+use crate::template::Template;
+
+const CACHE_BYTES: usize = 4 << 20;
+const TTL: Duration = Duration::from_secs(1);
+
+/// A cache of their own, because each state of a room has new templates, which would evict more useful values.
+struct Templates(Cache);
+
+impl Default for Templates {
+    fn default() -> Templates {
+        Templates(Cache::new(CACHE_BYTES))
+    }
+}
+
+/// Returns `None` if the visitor needs a page of their own.
+pub(super) async fn page(cx: &Context, visit: &Visit) -> Option<Response> {
+    let entry = &visit.entry;
+    let is_ordinary = visit.place.is_none()
+        && visit.phase() == api::VisitorPhase::Waiting
+        && entry.guests.is_empty()
+        && !entry.is_binding
+        && cx.query_string().is_empty();
+    if !is_ordinary {
+        return None;
+    }
+    let values = personal_values(cx, visit);
+    let lengths: Vec<usize> = values.iter().map(String::len).collect();
+    let Entry {
+        event_id,
+        lane,
+        party,
+        has_contact,
+        ..
+    } = *entry;
+    let (language, room) = (
+        cx.language().code(),
+        xxh3_64(&visit.overview.room.encode_to_vec()),
+    );
+    let key = format!("{event_id} {lane} {party} {has_contact} {language} {room} {lengths:?}");
+    let templates = cx.state::<Templates>();
+    let cached = match templates.0.fresh(&key) {
+        Some(cached) => cached,
+        None => {
+            let model = Visit {
+                entry: Entry {
+                    event_id,
+                    lane,
+                    party,
+                    has_contact,
+                    ..Entry::default()
+                },
+                overview: visit.overview.clone(),
+                place: None,
+                now_ms: 0,
+                form_key: OnceLock::new(),
+            };
+            templates
+                .0
+                .get(&key, TTL, Box::pin(render(cx, model, lengths)))
+                .await
+        }
+    };
+    let cached = cached.ok()?;
+    let (response, template) = cached.downcast_ref::<(Response, Option<Template>)>()?;
+    let (plain, gzip) = template.as_ref()?.fill(&values)?;
+    Some(response.clone().with_body(plain, gzip))
+}
+
+/// Returns all that differs between the pages of one template, as the page spells it.
+fn personal_values(cx: &Context, visit: &Visit) -> Vec<String> {
+    let mut values = vec![
+        cx.param("token").to_owned(),
+        visit.form_key(cx).0.clone(),
+        format!("\"rank\":{}", visit.entry.rank),
+        format!("\"number\":{}", visit.entry.number),
+        format!("\"now_ms\":{}", visit.now_ms),
+    ];
+    if visit.position().is_some() {
+        // Padding lets most positions share a template.
+        let mut markup = figures(cx, visit).into_string();
+        let padding = markup.len().next_multiple_of(64) - markup.len();
+        markup.push_str(&" ".repeat(padding));
+        values.push(markup);
+    }
+    values
+}
+
+async fn render(cx: &Context, model: Visit, lengths: Vec<usize>) -> Result<(Value, usize), Error> {
+    let request = Request {
+        uri: cx.url(model.entry.path(cx)).parse().unwrap_or_default(),
+        params: vec![("token", model.entry.token(cx))],
+        language: cx.language(),
+        ..Request::default()
+    };
+    let cx = Context::new(Shop::clone(cx), request);
+    let response = show(&cx, &model, None).await?;
+    let values = personal_values(&cx, &model);
+    let placeholders: Vec<_> = values
+        .iter()
+        .map(|value| value.trim_end())
+        .zip(lengths)
+        .collect();
+    let text = String::from_utf8_lossy(response.body()).into_owned();
+    let is_complete = placeholders.iter().all(|(value, _)| text.contains(value));
+    debug_assert!(is_complete, "the page spells a personal value differently");
+    let template = Template::new(&text, &placeholders).filter(|_| is_complete);
+    Ok((Arc::new((response, template)) as Value, 4 * text.len()))
+}
