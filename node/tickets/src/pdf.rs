@@ -1,11 +1,13 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
-//! `fonts` finds font files, `glyphs` selects and embeds their characters, `text` breaks lines, and `page` is the layout.
+//! `fonts` finds font files, `glyphs` selects and embeds their characters, and `subsets` caches what it embeds. `text`
+//! breaks lines, and `page` is the layout.
 
 mod fonts;
 mod glyphs;
 mod logo;
 mod page;
+mod subsets;
 mod text;
 
 use std::collections::VecDeque;

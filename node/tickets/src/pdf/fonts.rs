@@ -8,6 +8,8 @@ use std::{env, fs};
 use subsetter::GlyphRemapper;
 use ttf_parser::{Face, name_id};
 
+use super::subsets::Subsets;
+
 const FILE_BYTES_MAX: usize = 128 << 20;
 
 /// The system's fonts by file name, in order of preference. Only the first that exists in each row is read, so a
@@ -59,6 +61,7 @@ pub(super) struct Font {
     pub index: u32,
     pub name: String,
     pub family: String,
+    pub subsets: Subsets,
 }
 
 impl Fonts {
@@ -106,6 +109,7 @@ impl Font {
             index,
             name,
             family,
+            subsets: Subsets::default(),
         }))
     }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Str};
-use sha2::{Digest as _, Sha256};
 use subsetter::GlyphRemapper;
 use ttf_parser::{Face, GlyphId};
 use unicode_normalization::UnicodeNormalization as _;
@@ -105,6 +104,9 @@ impl<'a> Glyphs<'a> {
             .unwrap_or(first);
         let subset = &mut self.subsets[index];
         let id = subset.find(character)?;
+        if subset.characters.is_empty() && character.is_ascii() {
+            subset.add_alphabet();
+        }
         let code = subset.remapper.remap(id);
         subset.characters.entry(code).or_insert(character);
         Some(Glyph {
@@ -146,6 +148,15 @@ impl Subset<'_> {
             .filter(|id| *id != 0)
     }
 
+    /// Adds the characters of numbers, seats and most names, so that an event's orders share a cached subset.
+    fn add_alphabet(&mut self) {
+        for character in ('0'..='z').filter(char::is_ascii_alphanumeric) {
+            if let Some(id) = self.find(character) {
+                self.remapper.remap(id);
+            }
+        }
+    }
+
     fn width(&self, id: u16) -> f32 {
         let advance = self.face.glyph_hor_advance(GlyphId(id)).unwrap_or(0);
         f32::from(advance) / f32::from(self.face.units_per_em())
@@ -153,19 +164,13 @@ impl Subset<'_> {
 
     fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, subsetter::Error> {
         let [id, descendant, descriptor, file, to_unicode] = [(); 5].map(|()| next.bump());
-        let data = zlib(&subsetter::subset(
-            &self.font.data,
-            self.font.index,
-            &self.remapper,
-        )?);
+        let glyph_ids = self.remapper.remapped_gids().collect();
+        let subset = self.font.subsets.get(glyph_ids, || {
+            subsetter::subset(&self.font.data, self.font.index, &self.remapper)
+                .map(|file| zlib(&file))
+        })?;
         let is_truetype = self.face.tables().glyf.is_some();
-        // Different subsets need different names, or merging two PDFs mixes up their letters.
-        let tag: String = Sha256::digest(&data)
-            .iter()
-            .take(6)
-            .map(|byte| char::from(b'A' + byte % 26))
-            .collect();
-        let name = format!("{tag}+{}", self.font.name);
+        let name = format!("{}+{}", subset.tag, self.font.name);
         let name = Name(name.as_bytes());
         pdf.type0_font(id)
             .base_font(name)
@@ -215,7 +220,7 @@ impl Subset<'_> {
                 file,
             );
 
-        let mut stream = pdf.stream(file, &data);
+        let mut stream = pdf.stream(file, &subset.compressed);
         stream.filter(Filter::FlateDecode);
         if !is_truetype {
             stream.pair(Name(b"Subtype"), Name(b"OpenType"));
