@@ -1,8 +1,9 @@
 //! A code as a picture.
 
-use std::io::Read as _;
+use std::io::Write as _;
+use std::sync::{Mutex, PoisonError};
 
-use flate2::read::ZlibEncoder;
+use flate2::write::ZlibEncoder;
 use flate2::{Compression, Crc};
 use qrcode::canvas::{Canvas, MaskPattern};
 use qrcode::render::svg;
@@ -81,8 +82,18 @@ pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
 }
 
 pub(crate) fn zlib(bytes: &[u8]) -> Vec<u8> {
-    let mut compressed = Vec::new();
-    // Reading and writing memory cannot fail.
-    _ = ZlibEncoder::new(bytes, Compression::fast()).read_to_end(&mut compressed);
-    compressed
+    const IDLE_MAX: usize = 8;
+    // An encoder allocates 300 kB. These are shared, because each email is rendered on a new thread.
+    static IDLE: Mutex<Vec<ZlibEncoder<Vec<u8>>>> = Mutex::new(Vec::new());
+    let lock = || IDLE.lock().unwrap_or_else(PoisonError::into_inner);
+    let used = lock().pop();
+    let mut encoder = used.unwrap_or_else(|| ZlibEncoder::new(Vec::new(), Compression::fast()));
+    let compressed = encoder
+        .write_all(bytes)
+        .and_then(|()| encoder.reset(Vec::new()));
+    let mut idle = lock();
+    if idle.len() < IDLE_MAX {
+        idle.push(encoder);
+    }
+    compressed.expect("writing to memory cannot fail")
 }

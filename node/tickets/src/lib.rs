@@ -25,6 +25,8 @@ pub use verdict::{
     Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentFault, NAMESAKES_MAX, Verdict,
 };
 
+use std::sync::OnceLock;
+
 use ed25519_dalek::SigningKey;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
@@ -36,6 +38,8 @@ use rotating::Rotating;
 pub struct EventKey {
     event_id: u64,
     secret: [u8; 32],
+    /// Deriving it takes as long as a signature.
+    signing: OnceLock<Box<SigningKey>>,
 }
 
 /// What a code says. It is good as long as the ticket's generation is.
@@ -67,15 +71,20 @@ pub enum Fault {
 
 impl EventKey {
     pub fn new(event_id: u64, secret: [u8; 32]) -> EventKey {
-        EventKey { event_id, secret }
+        EventKey {
+            event_id,
+            secret,
+            signing: OnceLock::new(),
+        }
     }
 
     pub fn event_id(&self) -> u64 {
         self.event_id
     }
 
-    fn signing_key(&self) -> SigningKey {
-        SigningKey::from_bytes(&derive(self.secret, "signed codes"))
+    fn signing_key(&self) -> &SigningKey {
+        self.signing
+            .get_or_init(|| Box::new(SigningKey::from_bytes(&derive(self.secret, "signed codes"))))
     }
 
     /// Returns the public key as scanners take it: base64 of its PEM text.
@@ -91,7 +100,7 @@ impl EventKey {
             subevent: self.event_id as i64,
             ..signed::Payload::default()
         };
-        signed::write(&payload, &self.signing_key())
+        signed::write(&payload, self.signing_key())
     }
 
     /// Returns what a phone needs to show the ticket's rotating code.
