@@ -30,6 +30,7 @@ TURNS, EVENTS_PER_TURN = 4, 32
 MEASURED_EVENTS = TURNS * EVENTS_PER_TURN
 FILL_CLIENTS = 16
 SETTLE_S = 3
+INDEX_TIMEOUT_S = 600
 SIZES = (500, 5000)
 IDLE_S = 60
 
@@ -101,6 +102,15 @@ class Subject:
         with ThreadPoolExecutor(FILL_CLIENTS) as pool:
             list(pool.map(self.create, range(FILL_CLIENTS), counts))
 
+    def wait_for_index(self) -> None:
+        """The index has a low priority. Its work on earlier events must not count towards the next measurement."""
+        deadline = time.monotonic() + INDEX_TIMEOUT_S
+        for node in self.nodes:
+            while b"\nonsale_index_sales_missing 0\n" not in node.request("GET", "/metrics"):
+                if time.monotonic() > deadline:
+                    raise RunError(f"node {node.id} did not index its events within {INDEX_TIMEOUT_S} s")
+                time.sleep(1)
+
     def take_turn(self, turn: int) -> None:
         before_s = self.cpu_s()
         self.latencies_s += self.create(turn, EVENTS_PER_TURN)
@@ -119,16 +129,22 @@ class Subject:
         }
 
 
+def settle(subjects: list[Subject]) -> None:
+    for subject in subjects:
+        subject.wait_for_index()
+    time.sleep(SETTLE_S)
+
+
 def compare(subjects: list[Subject], idle_s: float) -> dict[str, float]:
     print("filling", file=sys.stderr)
     for subject in subjects:
         subject.fill()
-    time.sleep(SETTLE_S)
+    settle(subjects)
     print("measuring creation", file=sys.stderr)
     for turn in range(TURNS):
         for subject in subjects[:: -1 if turn % 2 else 1]:
             subject.take_turn(turn)
-    time.sleep(SETTLE_S)
+    settle(subjects)
     print("measuring idle nodes", file=sys.stderr)
     before_s = [subject.cpu_s() for subject in subjects]
     time.sleep(idle_s)
