@@ -29,6 +29,8 @@ pub(crate) const LEVEL: Level = 3;
 /// The time between two rounds while the map changes, and while it does not.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// A round reads all events, so a node that leads many waits longer.
+const PAUSE_PER_EVENT: Duration = Duration::from_millis(1);
 
 fn schedule_of(entry: &SaleEntry) -> Schedule {
     let time = |at_ms: i64| u64::try_from(at_ms).ok().filter(|at_ms| *at_ms > 0);
@@ -176,7 +178,7 @@ impl Admin {
         // The schedules that sales have, by ID, and the map version and groups for which that list is complete.
         let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
         loop {
-            sleep(PAUSE_MIN).await;
+            sleep((PAUSE_PER_EVENT * synced.len() as u32).clamp(PAUSE_MIN, PAUSE_MAX)).await;
             let current = (cluster.map().version, self.scheduled_groups());
             if complete_for.as_ref() != Some(&current) {
                 let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
