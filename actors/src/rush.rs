@@ -2,8 +2,8 @@
 //!
 //! The index and the learning of buyers' habits ask. Their changes wait in the feed meanwhile, as far as it has room.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 
 use tokio::time::{Duration, Instant};
 
@@ -25,17 +25,11 @@ pub struct Rush(Arc<Shared>);
 struct Shared {
     changes: AtomicU64,
     is_on: AtomicBool,
-    observer: OnceLock<fn(bool)>,
 }
 
 impl Rush {
     pub fn is_on(&self) -> bool {
         self.0.is_on.load(Ordering::Relaxed)
-    }
-
-    /// Has `observer` called with `true` when a rush begins, and with `false` when it ends. Only the first one is kept.
-    pub fn observe(&self, observer: fn(bool)) {
-        self.0.observer.get_or_init(|| observer);
     }
 
     pub(crate) fn count(&self, changes: usize) {
@@ -71,11 +65,7 @@ impl Lookout {
         let is_on = self
             .seen
             .is_some_and(|(first, last)| now - first < LONGEST && now - last < CALM);
-        if self.rush.0.is_on.swap(is_on, Ordering::Relaxed) != is_on
-            && let Some(observer) = self.rush.0.observer.get()
-        {
-            observer(is_on);
-        }
+        self.rush.0.is_on.store(is_on, Ordering::Relaxed);
         is_on
     }
 }
@@ -83,20 +73,6 @@ impl Lookout {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn observer_is_called_once_for_each_beginning_and_end() {
-        static CALLS: std::sync::Mutex<Vec<bool>> = std::sync::Mutex::new(Vec::new());
-        let (rush, mut now) = (Rush::default(), Instant::now());
-        rush.observe(|is_on| CALLS.lock().unwrap().push(is_on));
-        let mut lookout = Lookout::new(rush.clone(), now);
-        for changes in [0, 90_000, 90_000, 0, 0] {
-            now += CALM;
-            rush.count(changes);
-            lookout.look(now);
-        }
-        assert_eq!(*CALLS.lock().unwrap(), [true, false]);
-    }
 
     #[test]
     fn a_rush_ends_with_calm_or_after_a_minute() {

@@ -3,7 +3,6 @@
 //! ```text
 //! commands ── startup ──┬── services   the part that sells, on injected components; the simulation starts it too
 //!     │                 ├── joining    joins a cluster, or makes the first operator's key
-//!     │                 ├── huge_pages allows them at peak load
 //!     │                 ├── shop       runs the storefront
 //!   config              └── shutdown   signals, and the handover of leadership
 //! ```
@@ -11,7 +10,6 @@
 pub mod commands;
 mod compat;
 pub mod config;
-mod huge_pages;
 mod joining;
 pub mod services;
 mod shop;

@@ -193,7 +193,6 @@ impl Running {
             .run(),
         );
         notifier.connect(Arc::clone(&courier) as _);
-        sales.rush().observe(crate::huge_pages::allow);
         sales.post_through(Arc::clone(&courier) as _);
         let (leaving, leaves) = watch::channel(false);
         let feed = feed(&config, &sales, risk)?;

@@ -25,7 +25,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format.clone(),
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    crate::huge_pages::turn_off();
+    keep_memory_small();
     // One thread has nobody to wake, and takes its tasks in turn: answers leave together.
     let mut builder = if config.node.threads == 1 {
         tokio::runtime::Builder::new_current_thread()
@@ -41,4 +41,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     // The lanes' threads sleep by its timers, and would panic once they are gone. The process ends now.
     std::mem::forget(runtime);
     served
+}
+
+/// Goes without pages of 2 MiB: a thousand sales' small blocks would fill little of each.
+pub(super) fn keep_memory_small() {
+    // SAFETY: takes integers only. Where it is refused the node merely takes more memory.
+    let _refused = unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
 }

@@ -115,7 +115,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format,
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    crate::huge_pages::turn_off();
+    super::serve::keep_memory_small();
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     runtime.spawn(logs.tell_what_was_left_out());
     runtime.block_on(serve(&args, &config.shop.address, settings))
