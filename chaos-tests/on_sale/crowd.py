@@ -33,7 +33,8 @@ class Crowd:
         self.places: dict[int, tuple[int, bytes, bytes]] = {}
         self.purchases: list[Purchase] = []
         self.tickets = 0
-        self.held_at: list[float] = []
+        # When buyers completed the steps that need the leader. Holds alone come in waves.
+        self.served_at: list[float] = []
 
     def _connect(self, port: int) -> closing[Client]:
         return closing(Client(port, self.timings))
@@ -90,7 +91,7 @@ class Crowd:
                 browser = Browser(visitor, cookies)
                 if await self._wait_for_turn(shop, browser, place):
                     basket = await self._hold(shop, browser, place)
-                    self.held_at.append(time.monotonic())
+                    self.served_at.append(time.monotonic())
                     self.purchases.append(await self._pay(shop, sandbox, browser, basket))
                     self.tickets += len(self.purchases[-1].tickets)
 
@@ -121,10 +122,12 @@ class Crowd:
 
     async def _pay(self, shop: Client, sandbox: Client, browser: Browser, basket: bytes) -> Purchase:
         form = fields(await browser.open(shop, "checkout", basket, 200))
+        self.served_at.append(time.monotonic())
         form |= {"name": f"Buyer {browser.visitor}", "email": f"buyer{browser.visitor}@example.org", "do": "pay"}
         url = (await browser.open(shop, "start payment", basket, 303, form=form)).location()
         if url.startswith(b"/"):
             raise RunError(f"the checkout led to {url.decode()} instead of the provider")
+        self.served_at.append(time.monotonic())
         stranger = Browser(browser.visitor)
         await stranger.open(sandbox, "provider page", url, 200)
         url = (await stranger.open(sandbox, "pay", url, 303, form={"do": "pay"})).location()
@@ -133,6 +136,7 @@ class Crowd:
             await asyncio.sleep(delay_s)
             delay_s = min(1.3 * delay_s, 10)
         order = await browser.open(shop, "order page", response.location(), 200)
+        self.served_at.append(time.monotonic())
         tickets = re.findall("Ticket number</dt><dd>([^<]+)", order.content().decode())
         if not tickets:
             raise RunError(f"the order page of {form['email']} has no tickets")

@@ -98,19 +98,19 @@ class Client:
     async def send(self, *pages: tuple[str, bytes]) -> list[Response]:
         """Pipelines named requests, and repeats those that find the server unavailable.
 
-        A latency starts at the previous response of the pipeline, and includes the repetitions.
+        A latency includes the repetitions, and the wait behind earlier requests of the pipeline.
         """
         begun, timings, results = time.monotonic(), self._timings, []
         responses = iter(await self._exchange([request for _, request in pages]))
         for page, request in pages:
-            response = next(responses, None)
+            # Like a browser, try again at once if the server has just closed an idle connection.
+            response = next(responses, None) or next(iter(await self._exchange([request])), None)
             while response is None or response.status in (429, 503):
                 timings.retries[page] += 1
                 await asyncio.sleep(RETRY_S)
                 response = next(iter(await self._exchange([request])), None)
-            timings.latencies[page].append(max(0, response.received_at - begun))
+            timings.latencies[page].append(response.received_at - begun)
             timings.bytes[page] += len(response.body)
-            begun = response.received_at
             results.append(response)
         return results
 

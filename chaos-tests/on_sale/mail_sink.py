@@ -2,6 +2,7 @@
 
 import asyncio
 import multiprocessing
+import signal
 import socket
 from collections import Counter
 from collections.abc import Iterator
@@ -52,8 +53,8 @@ def serve(listener: socket.socket, delay_s: float, log: BinaryIO) -> None:
     async def accept() -> None:
         await (await asyncio.start_server(session, sock=listener, limit=1 << 24)).serve_forever()
 
-    with suppress(KeyboardInterrupt):
-        asyncio.run(accept())
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    asyncio.run(accept())
 
 
 @contextmanager

@@ -79,14 +79,14 @@ class Scenario:
 
     async def _kill_leader(self) -> None:
         leader = await asyncio.to_thread(when_ready, self.site.leader, [self.site.nodes[0].child])
-        before = len(self.crowd.held_at)
+        before = len(self.crowd.served_at)
         leader.kill()
         await asyncio.sleep(RESTART_AFTER_S)
         leader.start()
-        crowd, restarted = self.crowd, len(self.crowd.held_at)
-        while len(crowd.held_at) == restarted and crowd.tickets < self.options.seats:
+        crowd, restarted = self.crowd, len(self.crowd.served_at)
+        while len(crowd.served_at) == restarted and crowd.tickets < self.options.seats:
             await asyncio.sleep(0.05)
-        times = crowd.held_at[before - 1 :]
+        times = crowd.served_at[before - 1 :]
         self.figures["killed_node"] = leader.id
         self.figures["pause_after_kill_s"] = max((b - a for a, b in pairwise(times)), default=0)
 
