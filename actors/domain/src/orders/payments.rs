@@ -4,6 +4,7 @@
 //! not matter how often, how late or in which sequence it comes.
 
 mod details;
+mod filing;
 mod history;
 
 pub use details::{BankTransfer, PaymentDetails, Wait, mod_97};
@@ -23,6 +24,7 @@ use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::price::{Price, Word};
 use crate::rejection::Rejection;
+use filing::{Filing, replace_key};
 
 /// Whole minor units of a currency, as the price list counts them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -217,43 +219,6 @@ pub(crate) struct Payments {
     over: BTreeSet<(u64, OrderId)>,
     /// The slow payments whose wait is running, by the time at which they need `SweepOrders`.
     slow: BTreeSet<(u64, OrderId)>,
-}
-
-/// A payment's key in each derived set of [`Payments`] that contains it.
-#[derive(Default)]
-struct Filing {
-    awaited: Option<(HoldId, OrderId)>,
-    open: Option<(u64, OrderId)>,
-    owing: Option<OrderId>,
-    unmatched: Option<OrderId>,
-    over: Option<(u64, OrderId)>,
-    slow: Option<(u64, OrderId)>,
-}
-
-impl Filing {
-    fn of(payment: &Payment) -> Filing {
-        let order = payment.order;
-        let slow = payment.sweep_at_ms().map(|at_ms| (at_ms, order));
-        let is_over =
-            payment.stage == Stage::Over && !payment.is_open && payment.charges.is_empty();
-        Filing {
-            awaited: (payment.stage == Stage::Awaiting).then_some((payment.hold, order)),
-            open: payment.is_open.then_some((payment.asked_at_ms, order)),
-            owing: payment.is_owing().then_some(order),
-            unmatched: payment.is_unmatched().then_some(order),
-            over: (is_over && slow.is_none()).then(|| payment.age_key()),
-            slow,
-        }
-    }
-}
-
-fn replace_key<K: Ord>(set: &mut BTreeSet<K>, old: Option<K>, new: Option<K>) {
-    if old != new {
-        if let Some(old) = old {
-            set.remove(&old);
-        }
-        set.extend(new);
-    }
 }
 
 /// No provider would confirm the end of a bank transfer.
