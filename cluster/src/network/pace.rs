@@ -350,7 +350,8 @@ mod tests {
         assert_eq!(second.wait(request(2, 3, 2)).await, Duration::ZERO);
         assert_eq!(second.wait(request(3, 4, 3)).await, Duration::ZERO);
         first.1.acknowledged.reach(Some(id(3)));
-        assert_eq!(first.wait(request(3, 4, 3)).await, STEP);
+        // Entry 3 was committed during the step, which extends it once.
+        assert_eq!(first.wait(request(3, 4, 3)).await, 2 * STEP);
         assert_eq!(first.wait(request(4, 5, 3)).await, Duration::ZERO);
     }
 
