@@ -46,7 +46,7 @@ fn an_event_is_created_once_under_its_key() {
 
 #[test]
 fn events_are_listed_in_pages_on_request() {
-    let created = [event("Paged 1"), event("Paged 2"), event("Paged 3")];
+    let created = [event("Paged1"), event("Paged2"), event("Paged3")];
     until("the pages have the new events", || {
         let (mut ids, mut path) = (Vec::<u64>::new(), "/v1/events?page_size=2".to_owned());
         loop {
