@@ -5,6 +5,8 @@ import pwd
 import secrets
 import shutil
 import signal
+import sys
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack
@@ -46,9 +48,15 @@ class Postgres:
         return first_line([self.programs / "postgres", "--version"], folder).split()[2]
 
     def run(self, load: Load, folder: Path) -> Figures:
+        try:
+            return self.measure(load, folder)
+        except RunError as error:
+            print(f"warning: repeating a failed PostgreSQL run once: {error}", file=sys.stderr)
+            return self.measure(load, folder)
+
+    def measure(self, load: Load, folder: Path) -> Figures:
         for connecting_s in CONNECTING_S:
-            attempt = folder / str(connecting_s)
-            attempt.mkdir()
+            attempt = Path(tempfile.mkdtemp(dir=folder))
             operations, readings = self.sell(Load(connecting_s + WARMUP_S + load.seconds, load.concurrency), attempt)
             if span := measured_time(operations, readings, load.seconds):
                 return summarize(operations, *span)
@@ -138,7 +146,13 @@ class Postgres:
         readings = []
         deadline = time.monotonic() + load.seconds + TIMEOUT_S
         with started([self.programs / "pgbench", *options], folder, variables=login) as pgbench:
-            while pgbench.process.poll() is None and time.monotonic() < deadline:
+            while pgbench.process.poll() is None:
+                # Without its standby, the primary lets every commit wait for ever.
+                for server in servers:
+                    server.check_running()
+                if time.monotonic() > deadline:
+                    logs = "\n".join(str(server.error("logged:")) for server in servers)
+                    raise pgbench.error(f"was still running {TIMEOUT_S} s after its time was up\n{logs}")
                 readings.append(reading(pids, cpu_seconds([pgbench.process.pid])))
                 time.sleep(READING_INTERVAL_S)
             pgbench.output()
