@@ -157,7 +157,6 @@ pub(crate) async fn spawn(
         next_proposal: 1,
         waiting: Default::default(),
         in_flight: InFlights::default(),
-        batch_target: 0,
         slow_commits: Some(0),
         stalled: None,
         refusals: Default::default(),

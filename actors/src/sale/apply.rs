@@ -66,7 +66,6 @@ impl Owner {
                 let pieces = if proposer == self.around.proposer {
                     self.expiring = false;
                     self.time_commit(at_ms);
-                    self.set_batch_target(count as usize);
                     self.in_flight.take(proposal).map(|in_flight| {
                         if let Some(since) = in_flight.since {
                             self.turnstile.serve(count, since.elapsed());

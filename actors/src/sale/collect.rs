@@ -1,5 +1,5 @@
 //! Collecting calls into batches: what waits when the owner settles becomes one proposal, bounded
-//! in commands and bytes, a few under way at once. Only at peak load does a batch linger.
+//! in commands and bytes, a few under way at once, no linger.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -47,8 +47,6 @@ const DOCUMENTS_LEVEL: Level = 2;
 const PARTIAL_COMMANDS_MIN: usize = 128;
 /// Behind this many proposals, only full batches follow. Those fill a link with a long round trip.
 const PARTIAL_BATCHES_MAX: usize = 4;
-/// The largest batch worth lingering for. Beyond it, the commands cost more than their batch.
-const TARGET_COMMANDS_MAX: usize = 16;
 /// A quorum is distant if no commit was faster than this, of at least `SLOW_COMMITS_MIN`.
 const SLOW_COMMIT_MS: u64 = 15;
 const SLOW_COMMITS_MIN: u8 = 8;
@@ -62,7 +60,6 @@ impl Owner {
             && self.stalled.is_none()
             && self.may_propose()
         {
-            self.batch_target = 0;
             let batch = self.fill_batch();
             if batch.commands == 0 {
                 continue;
@@ -77,7 +74,7 @@ impl Owner {
     fn may_propose(&self) -> bool {
         let config = &self.around.config;
         match self.in_flight.len() {
-            0 => self.has_waiting(self.batch_target, config.batch_bytes),
+            0 => !self.waiting.is_empty(),
             in_flight if in_flight >= config.in_flight => false,
             _ if self.may_overlap() => !self.waiting.is_empty(),
             1..PARTIAL_BATCHES_MAX => self.has_waiting(self.partial_commands_min(), usize::MAX),
@@ -115,25 +112,7 @@ impl Owner {
             && !self.has_room()
             && !self.may_overlap();
         let queued = self.shared.queued.load(Ordering::Relaxed);
-        if self.is_lingering() {
-            return Some(self.batch_target.saturating_sub(queued));
-        }
         is_batching.then(|| self.partial_commands_min().saturating_sub(queued))
-    }
-
-    /// At peak load, lets a few calls that queued behind a small batch wait for as many more as that batch had. A node
-    /// with many active sales then applies fewer batches. A call that finds its sale idle never waits.
-    pub(super) fn set_batch_target(&mut self, committed: usize) {
-        let target = self.shared.queued.load(Ordering::Relaxed) + committed;
-        let lingers = self.around.rush.is_on()
-            && !self.waiting.is_empty()
-            && target <= TARGET_COMMANDS_MAX.min(self.around.config.batch_commands)
-            && !self.has_room();
-        self.batch_target = if lingers { target } else { 0 };
-    }
-
-    pub(super) fn is_lingering(&self) -> bool {
-        self.batch_target > 0 && !self.waiting.is_empty()
     }
 
     fn partial_commands_min(&self) -> usize {

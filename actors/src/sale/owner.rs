@@ -89,8 +89,6 @@ pub(crate) struct Owner {
     /// Calls that are not yet proposed.
     pub(super) waiting: VecDeque<Waiting>,
     pub(super) in_flight: InFlights,
-    /// The commands that the next batch waits for, until the next tick at most. See `set_batch_target`.
-    pub(super) batch_target: usize,
     /// The commits of this term, as long as all were slow. See `may_overlap`.
     pub(super) slow_commits: Option<u8>,
     /// Closed, but the group's queue was full.
@@ -295,7 +293,6 @@ impl Owner {
     }
 
     fn on_tick(&mut self) {
-        self.batch_target = 0;
         let now = Instant::now();
         self.in_flight.give_up(now);
         self.fail_stalled(now);
@@ -367,8 +364,6 @@ impl Owner {
         let alarm_ms = if !self.around.clock.is_set() && (waits || hold_ms < u64::MAX) {
             // A clock that is not set yet may be set back: what is due by it might never come.
             0
-        } else if self.is_lingering() {
-            clock_ms
         } else if self.stalled.is_some() {
             clock_ms + STALLED_MS
         } else if waits {

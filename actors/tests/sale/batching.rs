@@ -69,30 +69,6 @@ async fn calls_behind_a_proposal_wake_the_actor_only_as_a_batch() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn small_batch_lingers_at_peak_load_until_a_call_or_a_tick() {
-    let solo = Solo::start(Config::default(), Faults::default()).await;
-    let sale = solo.open_sale(1, 600, &SaleRules::default()).await;
-    let waiting = async || settled(&sale).await.waiting_commands;
-    submit_holds(&solo, &sale, 5000);
-    tokio::time::sleep(Duration::from_millis(110)).await;
-    assert!(solo.sales.rush().is_on());
-    for is_joined in [true, false] {
-        solo.commit(false);
-        let mut first = submit_holds(&solo, &sale, 1);
-        assert_eq!(waiting().await, 0);
-        let mut second = submit_holds(&solo, &sale, 1);
-        solo.commit(true);
-        first.next().await;
-        assert_eq!(waiting().await, 1);
-        if is_joined {
-            submit_holds(&solo, &sale, 1);
-            assert_eq!(waiting().await, 0);
-        }
-        assert!(matches!(second.next().await.1, Answer::Done { .. }));
-    }
-}
-
 #[tokio::test]
 async fn single_calls_overlap_only_while_every_commit_was_slow() {
     let solo = Solo::start(Config::default(), Faults::default()).await;
