@@ -59,7 +59,7 @@ pub enum HandOverRefused {
     Silent(NodeId),
     #[error(
         "node {0} cannot lead the group now: its replica has just started, is behind, or \
-         has stopped"
+         has stopped, or the node is shutting down"
     )]
     NotAble(NodeId),
     #[error("the replica has stopped")]

@@ -45,6 +45,12 @@ impl Cluster {
         inner.components.enter(inner.change_map(change)).await
     }
 
+    /// Stops leadership transfers to this node, which is about to shut down. A group that is transferred to a node as
+    /// it exits has no leader until the next election.
+    pub fn decline_leadership(&self) {
+        self.inner.replicas.decline_leadership();
+    }
+
     pub async fn transfer_leader(&self, group: GroupId, to: NodeId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         let transferring = async {

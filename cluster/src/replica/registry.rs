@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 
@@ -14,6 +15,7 @@ const BEHIND_ENTRIES_MAX: u64 = 64;
 #[derive(Default)]
 pub(crate) struct Replicas {
     by_group: ArcSwap<BTreeMap<GroupId, Arc<dyn Replica>>>,
+    declines_leadership: AtomicBool,
 }
 
 /// A group led by a node, as placement wants to know it.
@@ -67,8 +69,15 @@ impl Replicas {
         });
     }
 
+    pub(crate) fn decline_leadership(&self) {
+        self.declines_leadership.store(true, Ordering::Relaxed);
+    }
+
     /// The groups whose replicas here have applied what they were sent and may lead.
     pub(crate) fn able(&self) -> BTreeSet<GroupId> {
+        if self.declines_leadership.load(Ordering::Relaxed) {
+            return BTreeSet::new();
+        }
         let is_able = |replica: &dyn Replica| {
             replica.is_ready() && replica.may_lead() && replica.behind() <= BEHIND_ENTRIES_MAX
         };

@@ -49,6 +49,22 @@ fn a_stopped_replica_is_given_no_leadership_and_its_node_those_of_other_groups()
 }
 
 #[test]
+fn leadership_does_not_return_to_a_node_that_is_shutting_down() {
+    let stage = Stage::new(3, slow_to_elect);
+    let transfer = |to: NodeId| {
+        stage.until("the transfer is complete", |stage| {
+            hand_over(stage, 1, to).is_ok() && stage.leader(1) == to
+        });
+    };
+    transfer(3);
+    stage.node(3).cluster.decline_leadership();
+    transfer(2);
+    let refused = hand_over(&stage, 1, 3).expect_err("node 3 declines");
+    assert!(refused.to_string().contains("shutting down"), "{refused}");
+    stage.commit(1, 1);
+}
+
+#[test]
 fn a_node_that_leaves_finds_an_heir_although_another_has_just_come_back() {
     let mut stage = Stage::new(3, slow_to_elect);
     stage.until("node 3 leads", |stage| {

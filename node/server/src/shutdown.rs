@@ -12,6 +12,8 @@ const LOG_TARGET: &str = "onsale::serve::departure";
 
 /// Longer than this nobody waits for followers to take over.
 const HAND_OVER_LIMIT: Duration = Duration::from_secs(2);
+/// The time for a leadership transfer to arrive that began before this node declined them.
+const TRANSFER_GRACE: Duration = Duration::from_millis(200);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 pub struct Signals {
@@ -39,6 +41,10 @@ impl Signals {
 /// Hands every group this node leads to its most advanced follower that answers, and waits until it
 /// leads none. What cannot be handed over in time is left to an election.
 pub async fn hand_over(cluster: &Cluster) {
+    cluster.decline_leadership();
+    if cluster.status().iter().any(|group| group.voters.len() > 1) {
+        sleep(TRANSFER_GRACE).await;
+    }
     let led: Vec<GroupStatus> = led(cluster);
     let gone = async {
         let handed = join_all(led.iter().map(|group| hand_over_one(cluster, group))).await;
