@@ -241,9 +241,7 @@ impl Call {
     }
 
     pub fn query<T: DeserializeOwned>(&self) -> Result<T, Problem> {
-        web::Query::<T>::from_query(self.request.query_string())
-            .map(web::Query::into_inner)
-            .map_err(|error| Problem::bad_request(format!("query: {error}")))
+        read_query(self.request.query_string()).map_err(Problem::bad_request)
     }
 
     /// A number in the path.
@@ -596,6 +594,18 @@ fn header<'a>(request: &'a HttpRequest, name: &str) -> Option<&'a str> {
     request.headers().get(name)?.to_str().ok()
 }
 
+/// Parses a query string. An error names the parameter that causes it on its own, if there is one.
+fn read_query<T: DeserializeOwned>(query: &str) -> Result<T, String> {
+    serde_urlencoded::from_str(query).map_err(|error| {
+        let fails = |part: &str| serde_urlencoded::from_str::<T>(part).is_err_and(|it| it == error);
+        let cause = query.split('&').find(|pair| fails(pair) && !fails(""));
+        match cause.and_then(|pair| pair.split('=').next()) {
+            Some(name) => format!("query: {name}: {error}"),
+            None => format!("query: {error}"),
+        }
+    })
+}
+
 /// A key must be a UUIDv7: its time says when it may be forgotten. The draft of the header has it in quotes.
 fn read_key(text: &str) -> Result<IdempotencyKey, Problem> {
     let bare = text.trim().trim_matches('"');
@@ -609,6 +619,15 @@ fn read_key(text: &str) -> Result<IdempotencyKey, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn query_error_names_its_parameter() {
+        let read = read_query::<std::collections::BTreeMap<String, u32>>;
+        assert_eq!(
+            read("page=2&page_size=ten").unwrap_err(),
+            "query: page_size: invalid digit found in string"
+        );
+    }
 
     #[test]
     fn a_key_may_stand_in_quotes() {
