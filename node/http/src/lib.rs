@@ -59,6 +59,7 @@ mod seats;
 mod series;
 mod session;
 mod shedding;
+mod socket;
 mod sso;
 mod standby;
 mod state;
@@ -72,7 +73,7 @@ mod uploads;
 mod waiting_room;
 
 use std::io;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,6 +93,7 @@ use self::state::AppState;
 pub use self::call::recording::Recording;
 pub use self::policy::Policy;
 pub use self::routes::policies;
+pub use self::socket::listen;
 
 /// Calls still running when the server stops have this long.
 const STOP_LIMIT: Duration = Duration::from_secs(3);
@@ -137,7 +139,7 @@ impl Http {
             address: settings.address.clone(),
             source,
         };
-        let listener = TcpListener::bind(&settings.address).map_err(bind)?;
+        let listener = listen(&settings.address).map_err(bind)?;
         let address = listener.local_addr().map_err(bind)?;
         let (stopping, stopped) = watch::channel(false);
         let app = web::Data::new(AppState::new(

@@ -4,7 +4,6 @@ pub mod embedded;
 pub mod metrics;
 
 use std::io;
-use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +12,7 @@ use cluster::components::Io;
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
+pub use onsale_http::listen;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tonic::transport::{Channel, Endpoint, Uri};
 
@@ -28,22 +28,6 @@ pub fn channel(address: &str, dial: Dial) -> anyhow::Result<Channel> {
         .http2_keep_alive_interval(Duration::from_secs(5))
         .keep_alive_timeout(Duration::from_secs(10))
         .connect_with_connector_lazy(tower::service_fn(move |_: Uri| dial().map_ok(TokioIo::new))))
-}
-
-/// Listens with a backlog that suits the first second of an on-sale.
-pub fn listen(address: impl std::net::ToSocketAddrs) -> io::Result<TcpListener> {
-    let address = address
-        .to_socket_addrs()?
-        .next()
-        .ok_or(io::ErrorKind::AddrNotAvailable)?;
-    let socket = if address.is_ipv4() {
-        tokio::net::TcpSocket::new_v4()
-    } else {
-        tokio::net::TcpSocket::new_v6()
-    }?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    socket.listen(4096)?.into_std()
 }
 
 /// Prints the shop's URL, which defaults to the address on which it listens.
