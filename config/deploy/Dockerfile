@@ -5,7 +5,9 @@ ARG BUILD_IMAGE=rust:1.95.0-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build
-RUN rustup component add llvm-tools
+RUN rustup component add llvm-tools \
+    && apt-get update && apt-get install -y --no-install-recommends fonts-dejavu-core python3 \
+    && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
