@@ -5,6 +5,8 @@ ARG BUILD_IMAGE=rust:1.95.0-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build
+# The training run needs these packages, in any version.
+# hadolint ignore=DL3008
 RUN rustup component add llvm-tools \
     && apt-get update && apt-get install -y --no-install-recommends fonts-dejavu-core python3 \
     && rm -rf /var/lib/apt/lists/*
