@@ -8,21 +8,21 @@ from rounds import Runs
 
 # The goal and the limit of each row. A limit is the measured median with a margin for noise, or a goal that is met.
 AT_LEAST = {
-    "postgresql": (3, 1.8),
-    "minimal": (None, 2.3),
-    "standby": (None, 2.6),
-    "unary": (None, 1.1),
-    "threads": (1, 0.8),
-    "uniform": (1.5, 1.05),
-    "hot": (None, 1),
-    "checkout": (0.8, 0.62),
+    "postgresql": (3, 2.2),
+    "minimal": (None, 2.8),
+    "standby": (None, 3),
+    "unary": (None, 1.4),
+    "threads": (1, 0.85),
+    "uniform": (1.5, 1.35),
+    "hot": (None, 1.2),
+    "checkout": (0.8, 0.8),
     "page-rate": (2.5, 1.5),
     "many": (0.5, 0.28),
     "network-packed": (0.7, 0.7),
 }
 AT_MOST = {
-    "lone-latency": (0.5, 0.95),
-    "lone-cpu": (0.33, 0.9),
+    "lone-latency": (0.5, 0.75),
+    "lone-cpu": (0.33, 0.7),
     "page-p99": (0.25, 0.25),
     "failover": (1000, 1000),
     "events-idle": (1.3, 1.3),
