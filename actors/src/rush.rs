@@ -9,6 +9,8 @@ use tokio::time::{Duration, Instant};
 
 /// The rate at which a rush begins: some 20,000 purchases a second.
 const CHANGES_PER_S: u128 = 80_000;
+/// The shortest time over which a rate is computed. Over no time, a single change would exceed any rate.
+const WINDOW_MIN: Duration = Duration::from_millis(100);
 /// The calm that ends a rush.
 const CALM: Duration = Duration::from_secs(1);
 /// The longest that other work waits. A load that lasts longer is the node's ordinary one.
@@ -58,7 +60,7 @@ impl Lookout {
     pub(crate) fn look(&mut self, now: Instant) -> bool {
         let changes = u128::from(self.rush.0.changes.swap(0, Ordering::Relaxed));
         let passed = now - std::mem::replace(&mut self.looked, now);
-        if changes * 1000 > CHANGES_PER_S * passed.as_millis() {
+        if changes * 1000 > CHANGES_PER_S * passed.max(WINDOW_MIN).as_millis() {
             self.seen = Some((self.seen.map_or(now, |(first, _)| first), now));
         }
         self.seen = self.seen.filter(|(_, last)| now - *last < RESPITE);
@@ -73,6 +75,16 @@ impl Lookout {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_few_changes_at_startup_are_no_rush() {
+        for micros in [0, 900, 2_000] {
+            let (rush, now) = (Rush::default(), Instant::now());
+            let mut lookout = Lookout::new(rush.clone(), now);
+            rush.count(500);
+            assert!(!lookout.look(now + Duration::from_micros(micros)));
+        }
+    }
 
     #[test]
     fn a_rush_ends_with_calm_or_after_a_minute() {
