@@ -39,6 +39,7 @@ pub mod restore;
 mod runtime;
 pub mod seeded;
 mod snapshot;
+pub mod socket;
 pub mod types;
 mod wire;
 

@@ -10,7 +10,7 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use rand::TryRng;
 use rand::rngs::SysRng;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tokio_stream::wrappers::TcpListenerStream;
 
 use crate::components::{Accepted, Components, Halt, Incoming, Io, Lanes, Net, Scope, WallClock};
@@ -45,7 +45,8 @@ impl Net for Tcp {
     }
 
     async fn listen(&self, address: &str) -> io::Result<Incoming> {
-        let listener = TcpListener::bind(address).await?;
+        let addresses: Vec<_> = lookup_host(address).await?.collect();
+        let listener = TcpListener::from_std(crate::socket::listen(&addresses[..])?)?;
         let accepted = TcpListenerStream::new(listener).map(|accepted| {
             let stream = accepted?;
             stream.set_nodelay(true)?;

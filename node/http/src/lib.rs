@@ -59,7 +59,6 @@ mod seats;
 mod series;
 mod session;
 mod shedding;
-mod socket;
 mod sso;
 mod standby;
 mod state;
@@ -79,6 +78,7 @@ use std::time::Duration;
 
 use actix_web::dev::{Server, ServerHandle};
 use actix_web::web;
+use cluster::socket::listen;
 use cluster::components::Net;
 use onsale_admin::Admin;
 use onsale_engine::forward::Forward;
@@ -93,7 +93,6 @@ use self::state::AppState;
 pub use self::call::recording::Recording;
 pub use self::policy::Policy;
 pub use self::routes::policies;
-pub use self::socket::listen;
 
 /// Calls still running when the server stops have this long.
 const STOP_LIMIT: Duration = Duration::from_secs(3);

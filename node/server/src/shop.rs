@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use cluster::components::Io;
+pub use cluster::socket::listen;
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
-pub use onsale_http::listen;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tonic::transport::{Channel, Endpoint, Uri};
 

@@ -12,7 +12,6 @@ mod news;
 mod page;
 mod switches;
 
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -109,13 +108,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 .with_context(|| format!("invalid --webhook-url {url}"))
         })
         .collect::<anyhow::Result<_>>()?;
-    let listener = TcpListener::bind(&listen)
-        .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
     let switches = Switches {
         misbehave,
         ..Switches::default()
     };
     actix_web::rt::System::new().block_on(async move {
+        let listener = cluster::socket::listen(&listen)
+            .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
         let key = Key::read(&secret);
         let desk = Data::new(Desk {
             news: News::new(targets, key.secret().to_vec()),

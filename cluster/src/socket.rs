@@ -1,4 +1,4 @@
-//! Opens the listening sockets of HTTP servers.
+//! Opens listening sockets for HTTP, gRPC and peers.
 
 use std::io;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
@@ -8,7 +8,7 @@ use tokio::net::TcpSocket;
 /// The standard library's backlog is 128. A client beyond the backlog waits a second before it tries again.
 const BACKLOG: u32 = 4096;
 
-/// Listens on the first usable address, with a backlog that suits a burst of buyers or webhooks. Needs a runtime.
+/// Listens on the first usable address, with a backlog that suits a burst of new connections. Needs a runtime.
 pub fn listen(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
     let mut bound = Err(io::ErrorKind::AddrNotAvailable.into());
     for address in address.to_socket_addrs()? {
