@@ -91,6 +91,7 @@ pub async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         }
     };
     if let Some(failure) = failure {
+        cluster.decline_leadership();
         cluster.shutdown().await;
         return Err(failure);
     }
