@@ -78,8 +78,8 @@ use std::time::Duration;
 
 use actix_web::dev::{Server, ServerHandle};
 use actix_web::web;
-use cluster::socket::listen;
 use cluster::components::Net;
+use cluster::socket::listen;
 use onsale_admin::Admin;
 use onsale_engine::forward::Forward;
 use onsale_engine::trace::Tracer;

@@ -11,7 +11,7 @@ use onsale_api::sso::{
 };
 use onsale_auth::role::Right::*;
 
-use crate::call::{Call, Small};
+use crate::call::{Call, Small, read_query};
 use crate::login::{OF_PEOPLE, broke_off, unkept};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -67,8 +67,7 @@ async fn set(call: &Call, provider: Option<SetIdentityProvider>) -> Response {
 }
 
 async fn options(request: HttpRequest, app: Data<AppState>) -> Response {
-    let query: OrganiserQuery = serde_urlencoded::from_str(request.query_string())
-        .map_err(|error| Problem::bad_request(format!("query: {error}")))?;
+    let query: OrganiserQuery = read_query(request.query_string()).map_err(Problem::bad_request)?;
     Ok(unkept().json(app.admin.sign_on_options(query.organiser.as_deref())))
 }
 
