@@ -2,7 +2,7 @@
 //! names, made when first asked for.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use proto::cluster::v1 as pb;
@@ -17,6 +17,7 @@ use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::Introduction;
 use super::lane::Lane;
 use crate::folder::{Folder, Name};
+use crate::types::NodeId;
 
 /// A channel to a peer's listener that introduces this node with every request.
 pub type PeerChannel = InterceptedService<Channel, Introduction>;
@@ -77,6 +78,7 @@ impl PeerLink {
 pub(crate) struct Peers {
     pub(crate) dialing: Arc<Dialing>,
     links: Mutex<BTreeMap<Name, Arc<PeerLink>>>,
+    inbound: Mutex<Vec<Weak<NodeId>>>,
 }
 
 impl Peers {
@@ -94,7 +96,25 @@ impl Peers {
                 rng: Mutex::new(StdRng::seed_from_u64(seed)),
             }),
             links: Mutex::default(),
+            inbound: Mutex::default(),
         }
+    }
+
+    /// Records a lane that a peer has opened to this node, until the result is dropped.
+    pub(crate) fn track_inbound(&self, from: NodeId) -> Arc<NodeId> {
+        let mut inbound = self.inbound.lock().unwrap_or_else(PoisonError::into_inner);
+        inbound.retain(|lane| lane.strong_count() > 0);
+        let lane = Arc::new(from);
+        inbound.push(Arc::downgrade(&lane));
+        lane
+    }
+
+    pub(crate) fn has_inbound(&self, from: NodeId) -> bool {
+        let inbound = self.inbound.lock().unwrap_or_else(PoisonError::into_inner);
+        inbound
+            .iter()
+            .filter_map(Weak::upgrade)
+            .any(|lane| *lane == from)
     }
 
     pub(crate) fn backoff(&self, failed: u32) -> Duration {

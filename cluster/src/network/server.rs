@@ -14,6 +14,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::fence::Fence;
 use super::introduction::FROM;
+use super::peers::Peers;
 use crate::components::Components;
 use crate::folder::Name;
 use crate::log::Log;
@@ -38,6 +39,7 @@ pub(crate) struct PeerServer {
     pub(crate) map: Arc<MapChanger>,
     pub(crate) check: Arc<CrossCheck>,
     pub(crate) fence: Arc<Fence>,
+    pub(crate) peers: Arc<Peers>,
     pub(crate) node: Weak<Inner>,
 }
 
@@ -54,6 +56,7 @@ impl PeerService for PeerServer {
         let serving = LaneServer {
             from: from.and_then(|from| Name::read(from.to_str().ok()?)),
             fence: self.fence.clone(),
+            peers: self.peers.clone(),
             replicas: self.replicas.clone(),
             components: self.components.clone(),
             feeds: feed::Feeds::default(),
@@ -232,6 +235,7 @@ fn stops() -> Status {
 struct LaneServer {
     from: Option<Name>,
     fence: Arc<Fence>,
+    peers: Arc<Peers>,
     replicas: Arc<Replicas>,
     components: Components,
     feeds: feed::Feeds,
@@ -240,6 +244,7 @@ struct LaneServer {
 
 impl LaneServer {
     async fn run(mut self, mut frames: Streaming<pb::LaneRequest>) {
+        let _inbound = self.from.map(|from| self.peers.track_inbound(from.node));
         while let Ok(Some(frame)) = frames.message().await {
             // The door sees a lane only when it opens.
             if self.from.is_some_and(|from| self.fence.shuts_out(from)) {

@@ -280,6 +280,7 @@ impl Inner {
             map: self.changer.clone(),
             check: self.check.clone(),
             fence: self.fence.clone(),
+            peers: self.peers.clone(),
             node: Arc::downgrade(self),
         };
         let service = PeerServiceServer::new(server)

@@ -9,16 +9,18 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::TransferLeaderRequest;
 use openraft::{AsyncRuntime, ServerState};
-use tokio::time::{Duration, sleep};
+use tokio::time::{Duration, Instant, sleep};
 
 use super::adapter::Adapter;
 use super::candidacy::Candidacy;
 use crate::folder::Name;
 use crate::network::peers::{PeerLink, Peers};
-use crate::types::{GroupId, Types};
+use crate::types::{GroupId, NodeId, Types};
 
 /// Pre-votes that a follower starts. The first may reach the others before they have noticed.
 const ATTEMPTS: usize = 3;
+/// How long a leader may refuse connections while its own are open, as happens when its firewall is reloaded.
+const GRACE_HEARTBEATS: u32 = 6;
 
 pub(super) struct Failover<R: AsyncRuntime> {
     pub(super) group: GroupId,
@@ -59,7 +61,7 @@ impl<R: AsyncRuntime> Failover<R> {
             node: leader,
             life: peer.life,
         };
-        self.until_refused(&self.peers.link(name, &peer.address))
+        self.until_refused(leader, &self.peers.link(name, &peer.address))
             .await;
         tracing::info!(group = self.group, leader, "the leader refuses connections");
 
@@ -85,20 +87,23 @@ impl<R: AsyncRuntime> Failover<R> {
         Some(())
     }
 
-    async fn until_refused(&self, link: &PeerLink) {
+    async fn until_refused(&self, leader: NodeId, link: &PeerLink) {
+        let dialer = &self.peers.dialing.dialer;
+        let mut refused_since = None;
         loop {
-            if let Ok(connection) = link.control.connection_or_delay().await {
+            if refused_since.is_none()
+                && let Ok(connection) = link.control.connection_or_delay().await
+            {
                 connection.until_closed().await;
             }
             // A process that ends may close its listener a moment after its connections.
             sleep(self.heartbeat / 10).await;
-            if self
-                .peers
-                .dialing
-                .dialer
-                .is_refused(&link.address.get())
-                .await
-            {
+            if !dialer.is_refused(&link.address.get()).await {
+                refused_since = None;
+                continue;
+            }
+            let refused_for = refused_since.get_or_insert_with(Instant::now).elapsed();
+            if !self.peers.has_inbound(leader) || refused_for >= self.heartbeat * GRACE_HEARTBEATS {
                 return;
             }
         }

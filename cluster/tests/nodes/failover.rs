@@ -1,6 +1,6 @@
 //! Elections that do not wait for the election timeout.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::nodes::stage::{Stage, address};
 
@@ -45,4 +45,14 @@ fn a_stalled_link_causes_no_early_election() {
     stage.wires.isolate(&address(leader));
     std::thread::sleep(Duration::from_secs(4));
     assert_eq!(follower.leadership(), before);
+}
+
+#[test]
+fn a_live_leader_may_refuse_connections_for_six_heartbeats() {
+    let (stage, leader) = patient_followers();
+    let follower = stage.node(leader % 3 + 1).cluster.group(1).unwrap();
+    let (before, began) = (follower.leadership(), Instant::now());
+    stage.wires.reject(&address(leader));
+    stage.until("an election begins", |_| follower.leadership() != before);
+    assert!(began.elapsed() >= Duration::from_secs(6));
 }

@@ -45,6 +45,12 @@ impl Wires {
         });
     }
 
+    /// Resets and refuses connections to this address, as a firewall can. The node's own connections stay open.
+    pub fn reject(&self, address: &str) {
+        self.ports.lock().unwrap().remove(address);
+        self.cut.send_modify(|_| {});
+    }
+
     pub fn heal(&self) {
         self.cut.send_modify(BTreeSet::clear);
     }
@@ -75,6 +81,7 @@ impl Net for Node {
         Ok(Box::new(Wire {
             stream,
             ends,
+            ports: self.wires.ports.clone(),
             changes: WatchStream::new(self.wires.cut.subscribe()),
             cut: self.wires.cut.subscribe(),
         }))
@@ -101,6 +108,7 @@ impl Net for Node {
 struct Wire {
     stream: TcpStream,
     ends: [String; 2],
+    ports: Arc<Mutex<BTreeMap<String, u16>>>,
     changes: WatchStream<BTreeSet<String>>,
     cut: watch::Receiver<BTreeSet<String>>,
 }
@@ -130,6 +138,9 @@ impl AsyncRead for Wire {
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         std::task::ready!(self.poll_open(cx));
+        if !self.ports.lock().unwrap().contains_key(&self.ends[1]) {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
+        }
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
