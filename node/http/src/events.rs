@@ -153,12 +153,16 @@ pub async fn list(call: Call) -> Response {
             return Err(Problem::bad_request(why));
         }
     };
-    let from = query.page.map_or(Ok(0), |page| page.parse::<u64>());
+    // The prefix keeps a page number from being read as an event ID.
+    let from = match query.page.as_deref() {
+        None | Some("") => Some(0),
+        Some(page) => page.strip_prefix('e').and_then(|id| id.parse().ok()),
+    };
     let from =
-        from.map_err(|_| Problem::bad_request("page: must be the next_page of a response"))?;
+        from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
     call.answer(move |admin| async move {
         let (events, next) = admin.event_page(&operator, from, count);
-        let next_page = next.map(|id| id.to_string());
+        let next_page = next.map(|id| format!("e{id}"));
         Ok(EventList { events, next_page })
     })
     .await

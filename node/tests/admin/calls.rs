@@ -48,7 +48,7 @@ fn an_event_is_created_once_under_its_key() {
 fn events_are_listed_in_pages_on_request() {
     let created = [event("Paged1"), event("Paged2"), event("Paged3")];
     until("the pages have the new events", || {
-        let (mut ids, mut path) = (Vec::<u64>::new(), "/v1/events?page_size=2".to_owned());
+        let (mut ids, mut path) = (Vec::<u64>::new(), "/v1/events?page_size=2&page=".to_owned());
         loop {
             let page = get(&path).send(0).json();
             let events = page["events"].as_array().expect("is a list");
@@ -63,7 +63,7 @@ fn events_are_listed_in_pages_on_request() {
         created.iter().all(|id| ids.contains(id)).then_some(())
     });
     assert_eq!(get("/v1/events").send(0).json().get("next_page"), None);
-    for query in ["page_size=0", "page_size=1001", "page=first"] {
+    for query in ["page_size=0", "page_size=1001", "page=first", "page=2"] {
         assert_eq!(get(&format!("/v1/events?{query}")).send(0).status, 400);
     }
 }
