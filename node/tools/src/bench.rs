@@ -120,7 +120,7 @@ pub struct Args {
     /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
-    /// Use TLS between the nodes and for client connections.
+    /// Use TLS between the nodes and for client connections. Not for the queue, page, gate and shop workloads.
     #[arg(long)]
     tls: bool,
     /// Write the results to this file as JSON. Use `-` for standard output.
