@@ -6,8 +6,10 @@ Needs Linux and Python 3.11. docs/reference/benchmarks.md describes the method.
 import argparse
 import gc
 import json
+import os
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +42,13 @@ def arguments() -> argparse.Namespace:
         parser.error(f"--visitors must be between --seats and {1 << 24}")
     if options.buyers < 1 or not 0 <= options.poll_share <= 1:
         parser.error("--buyers must be at least 1, and --poll-share between 0 and 1")
+    for setting in options.set:
+        try:
+            tomllib.loads(setting)
+        except tomllib.TOMLDecodeError as error:
+            parser.error(f"--set {setting} is not KEY=VALUE with a TOML value: {error}")
+    if options.json and (options.json.is_dir() or not os.access(options.json.parent, os.W_OK)):
+        parser.error(f"--json {options.json} is not a file in a writable directory")
     return options
 
 
