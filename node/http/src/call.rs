@@ -486,6 +486,10 @@ impl Call {
                         response.insert_header((name, value));
                     }
                 }
+                // Even an empty stream ends with a last chunk, which the client would read as its next response.
+                if matches!(passed.status, 204 | 304) {
+                    return Ok(response.finish());
+                }
                 if passed.status != 404 {
                     return Ok(response.streaming(passed.into_stream()));
                 }

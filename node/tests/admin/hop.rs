@@ -1,5 +1,7 @@
 //! The one hop: a call that only another node can answer is passed on to it, once.
 
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
 use std::time::Duration;
 
 use onsale::config::Config;
@@ -39,6 +41,28 @@ fn a_call_only_another_node_can_answer_is_passed_on_once() {
         .send(another);
     assert_eq!(change.problem(), "NO_LEADER");
     assert!(change.json()["in_the_way"]["idempotency_key"].is_string());
+}
+
+#[test]
+fn forwarded_response_without_a_body_ends_with_its_headers() {
+    let event = event("Falstaff");
+    let (_, another) = leader_and_another(&CLUSTER, event);
+    let (address, key) = (
+        &CLUSTER.nodes()[another].http_address,
+        CLUSTER.operator_key(),
+    );
+    let headers = format!(
+        "host: {address}\r\nauthorization: Bearer {key}\r\nif-none-match: *\r\nconnection: close"
+    );
+    let responses = [("GET", "/layout"), ("DELETE", "")].map(|(method, rest)| {
+        let request = format!("{method} /v1/events/{event}{rest} HTTP/1.1\r\n{headers}\r\n\r\n");
+        let (mut stream, mut response) = (TcpStream::connect(address).unwrap(), String::new());
+        stream.write_all(request.as_bytes()).unwrap();
+        stream.read_to_string(&mut response).unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").expect("has a head");
+        format!("{} {body:?}", &head[..12])
+    });
+    assert_eq!(responses, [r#"HTTP/1.1 304 """#, r#"HTTP/1.1 204 """#]);
 }
 
 #[test]
