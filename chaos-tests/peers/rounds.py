@@ -57,6 +57,8 @@ class Rounds:
         self.runs: Runs = {}
         if arguments.resume:
             self.load()
+        elif self.file and self.file.is_file() and self.file.stat().st_size:
+            raise RunError(f"{self.file} already exists: add --resume to continue it, or name another file")
 
     def load(self) -> None:
         if not self.file:
