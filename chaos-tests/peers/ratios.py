@@ -12,7 +12,7 @@ AT_LEAST = {
     "minimal": (None, 2.8),
     "standby": (None, 3),
     "unary": (None, 1.4),
-    "threads": (1, 0.85),
+    "threads": (1, 0.88),
     "uniform": (1.5, 1.35),
     "hot": (None, 1.2),
     "checkout": (0.8, 0.8),
