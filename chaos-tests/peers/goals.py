@@ -124,7 +124,7 @@ def check(rows: Sequence[Row], runs: Runs) -> None:
     for row in rows:
         value, (_, limit) = median(row.values(runs, "new")), row.bounds()
         if not row.meets(value, limit):
-            failures.append(f"{row.name} is {number(value)}, but must be {row.describe(limit)}")
+            failures.append(f"{row.name} is {value:,g}, but must be {row.describe(limit)}")
     if failures:
         raise RunError("; ".join(failures))
 
