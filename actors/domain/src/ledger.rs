@@ -10,7 +10,7 @@ mod shares;
 pub use posted::Posted;
 pub(crate) use shares::{KnownShares, Parties, Shares};
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::{ChargeDisposition, DisputeStage, Payment};
@@ -90,14 +90,17 @@ pub struct Posting {
     pub cause: Cause,
     /// 0: of no order.
     pub order: OrderId,
-    /// Sorted by currency and account.
-    pub legs: Vec<Leg>,
+    /// Sorted by currency and account. Equal sales share them.
+    pub legs: Arc<[Leg]>,
 }
 
 stored!(Account: 1 Provider { provider }, 2 Bank, 3 Disputed { provider }, 4 Organiser, 5 Partner { partner },
     6 Tax { rate_ppm }, 7 Vouchers, 8 RefundsDue { provider }, 9 Unmatched { provider }, 10 ResaleProfit, 11 FeeIncome,
     12 ProviderCost, 13 PromotionCost, 14 Seasons);
 stored!(Leg: account currency amount);
+stored_as! {
+    Arc<[Leg]>: |legs| legs.to_vec(), Some(<Vec<Leg>>::into(legs));
+}
 stored!(Cause: 1 Sale, 2 Return, 3 Exchange, 4 Resale, 5 Referral, 6 Stray, 7 Refund, 8 Dispute, 9 Transfer, 10 Opening);
 stored!(Posting: at_ms cause order legs);
 
@@ -106,8 +109,8 @@ stored!(Posting: at_ms cause order legs);
 pub struct Ledger {
     providers: Vec<Word>,
     postings: Pieces<Posting>,
-    /// Derived from the postings, and keyed by `Leg::rank`.
-    balances: BTreeMap<u64, Leg>,
+    /// Derived from the postings, and sorted by `Leg::rank`, which stands beside each.
+    balances: Vec<(u64, Leg)>,
     /// Empty between commands.
     drafted: Vec<Leg>,
 }
@@ -214,8 +217,8 @@ impl Ledger {
     /// Returns the balances that are not zero.
     pub fn balances(&self) -> impl Iterator<Item = Leg> {
         self.balances
-            .values()
-            .copied()
+            .iter()
+            .map(|(_, leg)| *leg)
             .filter(|leg| leg.amount != 0)
     }
 
@@ -319,10 +322,10 @@ impl Ledger {
     }
 
     /// Empties the draft, and returns its legs as a posting has them.
-    fn take_draft(&mut self) -> Vec<Leg> {
+    fn take_draft(&mut self) -> Arc<[Leg]> {
         self.drafted.retain(|leg| leg.amount != 0);
         self.drafted.sort_unstable_by_key(Leg::rank);
-        let legs = self.drafted.clone();
+        let legs = self.drafted.as_slice().into();
         self.drafted.clear();
         legs
     }
@@ -334,7 +337,7 @@ impl Ledger {
         at_ms: u64,
         cause: Cause,
         order: OrderId,
-        legs: Vec<Leg>,
+        legs: Arc<[Leg]>,
     ) -> Option<u32> {
         if legs.is_empty() {
             return None;
@@ -351,12 +354,20 @@ impl Ledger {
 
     #[inline]
     fn keep(&mut self, posting: Posting) {
-        for leg in &posting.legs {
-            if let Some(balance) = self.balances.get_mut(&leg.rank()) {
-                balance.amount = balance.amount.wrapping_add(leg.amount);
-            } else {
-                self.balances.insert(leg.rank(), *leg);
+        // Both lists are sorted, and a sale usually moves every account, so the next balance is tried first.
+        let mut at = 0;
+        for leg in posting.legs.iter() {
+            let rank = leg.rank();
+            if (self.balances.get(at)).is_none_or(|(known, _)| *known != rank) {
+                at = self.balances.partition_point(|(known, _)| *known < rank);
             }
+            match self.balances.get_mut(at) {
+                Some((known, balance)) if *known == rank => {
+                    balance.amount = balance.amount.wrapping_add(leg.amount);
+                }
+                _ => self.balances.insert(at, (rank, *leg)),
+            }
+            at = at.saturating_add(1);
         }
         self.postings.push(posting);
     }

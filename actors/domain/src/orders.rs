@@ -31,7 +31,7 @@ use crate::id_table::{IdTable, Slab};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::order::{Order, OrderState};
 use crate::payment_reference::PaymentReference;
-use crate::price::Word;
+use crate::price::{Price, Word};
 use crate::rejection::Rejection;
 use crate::seating::{Seating, Sold, SoldNumber};
 use crate::warm::Lines;
@@ -102,9 +102,6 @@ impl Orders {
         self.bills.warm_id(order.0, lines);
         if let Some(payments) = &self.payments {
             payments.table().warm_id(order.0, lines);
-        }
-        if let Some(prices) = &self.prices {
-            prices.warm_order(order, lines);
         }
     }
 
@@ -184,6 +181,11 @@ impl Orders {
 
     pub(crate) fn prices(&self) -> Option<&Prices> {
         self.prices.as_deref()
+    }
+
+    /// Returns what the price list and its rules ask for the tickets that an order has now.
+    pub(crate) fn price_of(&self, order: OrderId) -> Option<&Arc<Price>> {
+        self.prices()?.of_order(self.bill(order)?.sold)
     }
 
     pub(crate) fn prices_mut(&mut self) -> Option<&mut Prices> {
@@ -362,7 +364,7 @@ impl Orders {
             self.cancelled = self.cancelled.saturating_add(1);
         }
         if let Some(prices) = &mut self.prices {
-            prices.sell(bill.hold, id);
+            prices.sell(bill.hold, id, bill.sold);
         }
         self.bills.insert(id.0, bill);
     }
@@ -378,7 +380,7 @@ impl Orders {
         }
         self.cancelled = self.cancelled.saturating_add(1);
         if let Some(prices) = &mut self.prices {
-            prices.cancel(order, seating.buyer_of_sold(sold));
+            prices.cancel(sold, seating.buyer_of_sold(sold));
         }
         sold
     }
@@ -458,9 +460,11 @@ impl Orders {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
             fits(places, price.tickets.len()) && prices.restore_hold(id, price)
         }) && of_orders.into_iter().all(|(id, price)| {
-            let sold = bills.get(id.0).and_then(|bill| seating.sold(bill.sold));
-            let places = sold.map(|sold| seating.tickets_in(&sold.seats));
-            fits(places, price.tickets.len()) && prices.restore_order(id, price)
+            bills.get(id.0).is_some_and(|bill| {
+                let sold = seating.sold(bill.sold);
+                let places = sold.map(|sold| seating.tickets_in(&sold.seats));
+                fits(places, price.tickets.len()) && prices.restore_order(id, bill.sold, price)
+            })
         });
         prices.recount(&Owners { seating, bills });
         is_sound

@@ -199,7 +199,7 @@ pub fn full_settlement(
             Cause::Transfer => 3,
             _ => 1,
         };
-        for leg in &posting.legs {
+        for leg in posting.legs.iter() {
             let account = match leg.account {
                 Account::Partner { partner } if has_clerks => Account::Partner {
                     partner: counter_of(partner),

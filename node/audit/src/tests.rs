@@ -79,10 +79,10 @@ impl History {
                 at_ms,
                 cause: Cause::Sale,
                 order: OrderId(5),
-                legs: vec![
+                legs: Arc::new([
                     leg(Account::Provider { provider: 0 }, 2500),
                     leg(Account::Organiser, -2500),
-                ],
+                ]),
             });
         }
     }
@@ -299,7 +299,7 @@ fn the_names_of_accounts_and_causes_in_leaves_never_change() {
         let mut history = History::default();
         history.act(&["anna"]);
         history.postings[0].cause = cause;
-        history.postings[0].legs[0].account = account;
+        Arc::make_mut(&mut history.postings[0].legs)[0].account = account;
         let money = history.of_event()[1].line(0).unwrap().money.unwrap();
         assert_eq!(
             (&*money.legs[0].account, &*money.cause),

@@ -22,6 +22,7 @@ mod queue;
 mod railway;
 mod returns;
 mod reversals;
+mod rush;
 mod schedule;
 mod shop;
 mod slow_payments;

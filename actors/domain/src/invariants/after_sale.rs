@@ -60,7 +60,7 @@ impl Sale {
             .books()
             .postings()
             .filter(|posting| posting.cause == Cause::Transfer);
-        for leg in transfers.flat_map(|posting| &posting.legs) {
+        for leg in transfers.flat_map(|posting| posting.legs.iter()) {
             ledger.draft(leg.account, leg.currency, leg.amount.saturating_neg());
         }
         ledger.post(0, Cause::Transfer, OrderId(0));

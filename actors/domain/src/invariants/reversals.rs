@@ -82,7 +82,7 @@ impl Sale {
             .postings()
             .filter(|it| it.cause != Cause::Transfer);
         let mut amounts: Vec<_> = postings
-            .flat_map(|it| &it.legs)
+            .flat_map(|it| it.legs.iter())
             .map(|leg| (leg.account, leg.amount))
             .collect();
         for (order, bill) in self.orders.bills() {

@@ -201,7 +201,7 @@ impl Shares {
     }
 
     /// Returns the legs of a sale whose money the partner has collected.
-    pub(crate) fn collected_by(&self, partner: PartnerId, currency: Currency) -> Vec<Leg> {
+    pub(crate) fn collected_by(&self, partner: PartnerId, currency: Currency) -> Arc<[Leg]> {
         let mut ledger = Ledger::default();
         self.credit(&mut ledger, currency);
         ledger.draft(Account::Partner { partner }, currency, self.total());
@@ -225,7 +225,7 @@ pub(crate) struct KnownShares {
     pub(crate) seller: (PartnerId, ChannelId),
     pub(crate) shares: Shares,
     /// See `Shares::collected_by`.
-    pub(crate) collected: Vec<Leg>,
+    pub(crate) collected: Arc<[Leg]>,
 }
 
 impl KnownShares {

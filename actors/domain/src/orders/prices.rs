@@ -9,6 +9,7 @@ mod cache;
 mod change;
 mod given;
 mod history;
+mod of_orders;
 mod remainder;
 mod warm;
 
@@ -20,14 +21,16 @@ use std::sync::Arc;
 use crate::bugs::{Bug, planted};
 use crate::id_table::{IdTable, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
-use crate::orders::PriceList;
+use crate::ledger::Currency;
+use crate::orders::{Money, PriceList};
 use crate::price::{
     Basket, List, Paid, Price, PurchaseOptions, Scratch, Spot, Step, Stock, TICKETS_MAX, Unpriced,
 };
 use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::Recent;
 use crate::rejection::Rejection;
-use crate::seating::Buyer;
+use crate::seating::{Buyer, SoldNumber};
+use of_orders::OrderPrices;
 
 /// One version with the places of its rules in `Prices::given`.
 #[derive(Clone, Debug)]
@@ -36,6 +39,8 @@ struct Version {
     /// Each type of ticket in each category.
     sells_all: bool,
     given: Vec<u16>,
+    scarce: Vec<cache::Scarce>,
+    currency: Currency,
 }
 
 #[derive(Clone, Debug)]
@@ -46,7 +51,7 @@ pub(crate) struct Prices {
     pub(crate) codes: CodeBook,
     of_holds: IdTable<Arc<Price>>,
     /// Those of cancelled orders stay.
-    of_orders: IdTable<Arc<Price>>,
+    of_orders: OrderPrices,
     forfeits: Vec<Forfeit>,
     /// Holds of one batch with equal prices share them.
     recent: Recent<Arc<Price>>,
@@ -101,7 +106,7 @@ impl NewPrice {
 pub(crate) struct PricesImage {
     lists: Vec<Arc<PriceList>>,
     of_holds: Slab<Arc<Price>>,
-    of_orders: Slab<Arc<Price>>,
+    of_orders: OrderPrices,
     codes: AddedCodes,
 }
 
@@ -123,7 +128,7 @@ impl Prices {
             given: Vec::new(),
             codes: CodeBook::default(),
             of_holds: IdTable::new(hash_seed),
-            of_orders: IdTable::new(hash_seed),
+            of_orders: OrderPrices::default(),
             forfeits: Vec::new(),
             recent: Recent::default(),
             cache: cache::PriceCache::default(),
@@ -157,6 +162,8 @@ impl Prices {
         let mut prices = list.list.prices.iter().flatten();
         self.versions.push(Version {
             sells_all: prices.all(Option::is_some),
+            scarce: cache::Scarce::all_of(&list.list),
+            currency: Money::new(&list.list.currency, 0).currency,
             known: list,
             given: places,
         });
@@ -184,7 +191,8 @@ impl Prices {
     /// Returns of each version whether a hold or an order has its price by it, or an order of which money may still come.
     fn used(&self, lapsed: &[u32]) -> Vec<bool> {
         let mut used = vec![false; self.versions.len()];
-        let prices = self.of_holds.iter().chain(self.of_orders.iter());
+        let of_orders = self.of_orders.iter().map(|(_, price)| price);
+        let prices = self.of_holds.iter().chain(of_orders);
         let versions = prices.map(|price| price.version);
         for version in versions.chain(lapsed.iter().copied()) {
             if let Some(used) = used.get_mut((version as usize).wrapping_sub(1)) {
@@ -209,7 +217,7 @@ impl Prices {
 
     /// Returns whether a hold or an order has a price.
     pub(crate) fn are_used(&self) -> bool {
-        self.of_holds.len() > 0 || self.of_orders.len() > 0
+        self.of_holds.len() > 0 || !self.of_orders.is_empty()
     }
 
     /// How many rules all versions have named, and the bytes of their files.
@@ -226,6 +234,12 @@ impl Prices {
         self.versions.len() as u32
     }
 
+    /// Returns the currency of the present version.
+    #[inline]
+    pub(crate) fn currency(&self) -> Currency {
+        (self.versions.last()).map_or([0; 3], |present| present.currency)
+    }
+
     pub(crate) fn list(&self, version: u32) -> Option<&Arc<PriceList>> {
         let at = (version as usize).checked_sub(1)?;
         self.versions.get(at).map(|version| &version.known)
@@ -235,8 +249,10 @@ impl Prices {
         self.of_holds.get(id.0)
     }
 
-    pub(crate) fn of_order(&self, id: OrderId) -> Option<&Arc<Price>> {
-        self.of_orders.get(id.0)
+    /// See `Orders::price_of`.
+    #[inline]
+    pub(crate) fn of_order(&self, sold: SoldNumber) -> Option<&Arc<Price>> {
+        self.of_orders.get(sold)
     }
 
     /// Returns whether each type of ticket is sold in each category.
@@ -336,19 +352,7 @@ impl Prices {
 
     /// Works out what the places of a hold cost, in the sequence in which they were asked for.
     pub(crate) fn check(&mut self, wanted: &Wanted<'_>) -> Result<NewPrice, Rejection> {
-        let mut stock = core::mem::take(&mut self.stock);
-        self.count_stock(self.version(), Some(wanted.buyer), &[], &mut stock);
-        let basket = wanted.basket(&stock);
-        let Some(present) = self.versions.last() else {
-            return Err(Rejection::NoPrices);
-        };
-        let (version, list) = (self.version(), &present.known.list);
-        let priced = self.cache.price((version, list), &basket, || {
-            let price = list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {})?;
-            Ok(Price { version, ..price })
-        });
-        self.stock = stock;
-        let price = priced?;
+        let price = self.price(wanted)?;
         match wanted.wishes.total_max {
             Some(most) if price.total > most => Err(Rejection::PriceAboveMaximum {
                 total: u64::try_from(price.total).unwrap_or(0),
@@ -407,9 +411,9 @@ impl Prices {
     }
 
     /// The hold became an order, which keeps its price.
-    pub(crate) fn sell(&mut self, hold: HoldId, order: OrderId) {
+    pub(crate) fn sell(&mut self, hold: HoldId, order: OrderId, sold: SoldNumber) {
         if let Some(price) = self.of_holds.remove(hold.0) {
-            self.of_orders.insert(order.0, price);
+            self.of_orders.insert(sold, order, price);
         }
     }
 
@@ -449,8 +453,8 @@ impl Prices {
     }
 
     /// The order was cancelled: others may have what it had of the rules that say so.
-    pub(crate) fn cancel(&mut self, order: OrderId, buyer: Option<Buyer>) {
-        if let Some(price) = self.of_order(order).cloned() {
+    pub(crate) fn cancel(&mut self, sold: SoldNumber, buyer: Option<Buyer>) {
+        if let Some(price) = self.of_order(sold).cloned() {
             let returned = self.returned(&price);
             self.count(&returned, buyer, false);
         }
@@ -469,8 +473,7 @@ impl Prices {
     }
 
     pub(crate) fn of_orders(&self) -> impl Iterator<Item = (OrderId, &Arc<Price>)> {
-        let prices = self.of_orders.entries();
-        prices.map(|(id, price)| (OrderId(id), price))
+        self.of_orders.iter()
     }
 
     pub(crate) fn image(&self) -> PricesImage {
@@ -479,7 +482,7 @@ impl Prices {
                 .map(|version| Arc::clone(&version.known))
                 .collect(),
             of_holds: self.of_holds.slab(),
-            of_orders: self.of_orders.slab(),
+            of_orders: self.of_orders.clone(),
             codes: self.codes.added.clone(),
         }
     }
@@ -494,10 +497,15 @@ impl Prices {
     }
 
     /// As `restore_hold`, of an order.
-    pub(super) fn restore_order(&mut self, id: OrderId, price: Arc<Price>) -> bool {
-        let is_new = !self.of_orders.contains(id.0) && self.is_sound(&price);
+    pub(super) fn restore_order(
+        &mut self,
+        id: OrderId,
+        sold: SoldNumber,
+        price: Arc<Price>,
+    ) -> bool {
+        let is_new = self.of_order(sold).is_none() && self.is_sound(&price);
         if is_new {
-            self.of_orders.insert(id.0, price);
+            self.of_orders.insert(sold, id, price);
         }
         is_new
     }
@@ -545,15 +553,14 @@ impl<'a> Wanted<'a> {
 impl PricesImage {
     pub(crate) fn state(&self) -> PricesState {
         let of_holds = self.of_holds.iter().flatten();
-        let of_orders = self.of_orders.iter().flatten();
         let mut state = PricesState {
             lists: self.lists.clone(),
             codes: self.codes.clone(),
             of_holds: of_holds
                 .map(|(id, price)| (HoldId(*id), Arc::clone(price)))
                 .collect(),
-            of_orders: of_orders
-                .map(|(id, price)| (OrderId(*id), Arc::clone(price)))
+            of_orders: (self.of_orders.iter())
+                .map(|(id, price)| (id, Arc::clone(price)))
                 .collect(),
         };
         state.of_holds.sort_unstable_by_key(|(id, _)| *id);

@@ -79,6 +79,25 @@ pub struct PurchaseOptions {
     pub trip: Option<(Word, Word)>,
 }
 
+impl PurchaseOptions {
+    /// Compares with the default, without building one.
+    #[inline]
+    pub(crate) fn is_default(&self) -> bool {
+        let PurchaseOptions {
+            tickets,
+            codes,
+            member,
+            total_max,
+            trip,
+        } = self;
+        tickets.is_empty()
+            && codes.is_empty()
+            && member.is_empty()
+            && total_max.is_none()
+            && trip.is_none()
+    }
+}
+
 /// So many tickets of one type; an empty one is the list's first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TicketChoice {

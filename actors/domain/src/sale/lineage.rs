@@ -50,18 +50,12 @@ impl Sale {
 
     /// Returns the order that first got the discounts that this one shares.
     fn origin(&self, order: OrderId) -> Option<OrderId> {
-        self.nth_order(
-            self.orders
-                .prices()?
-                .of_order(order)?
-                .origin
-                .checked_sub(1)?,
-        )
+        self.nth_order(self.orders.price_of(order)?.origin.checked_sub(1)?)
     }
 
     /// Returns the orders that share this one's discounts, itself included; none if it shares nothing.
     fn sharing(&self, order: OrderId) -> Vec<(OrderId, &Price)> {
-        let price = |order| Some(&**self.orders.prices()?.of_order(order)?);
+        let price = |order| Some(&**self.orders.price_of(order)?);
         let Some(own) = price(order).filter(|price| price.origin > 0) else {
             return Vec::new();
         };

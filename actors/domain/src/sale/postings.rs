@@ -6,15 +6,13 @@ use crate::after_sale::{Case, Fund, OutboxTopic, Source};
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::ledger::{Account, Cause, Currency, KnownShares, Leg, Parties, Shares};
 use crate::order::OrderState;
-use crate::orders::{Money, Orders, Payment};
+use crate::orders::{Orders, Payment, Prices};
 use crate::price::Price;
 use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn currency(&self) -> Currency {
-        let prices = self.orders.prices();
-        let known = prices.and_then(|prices| prices.list(prices.version()));
-        known.map_or([0; 3], |known| Money::new(&known.list.currency, 0).currency)
+        self.orders.prices().map_or([0; 3], Prices::currency)
     }
 
     /// Returns the money that pays for the tickets that an order has now.
@@ -22,10 +20,7 @@ impl Sale {
         if let Some(case) = self.case(order) {
             return case.funds.clone();
         }
-        let price = self
-            .orders
-            .prices()
-            .and_then(|prices| prices.of_order(order));
+        let price = self.orders.price_of(order);
         let source = self
             .payment(order)
             .and_then(Payment::paying)
@@ -96,7 +91,7 @@ impl Sale {
     /// Splits the price of the tickets that an order has now.
     pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
         let shares = || {
-            let price = self.orders.prices()?.of_order(order)?;
+            let price = self.orders.price_of(order)?;
             self.shares(order, price, &self.sections_of(order))
         };
         shares().unwrap_or_default()
@@ -132,7 +127,7 @@ impl Sale {
         if !policy.suppliers.is_empty() || self.case(order).is_some() {
             return None;
         }
-        let price = self.orders.prices()?.of_order(order)?;
+        let price = self.orders.price_of(order)?;
         let seller = (bill.partner, self.seating.sold(bill.sold)?.channel);
         if let Some(known) = self
             .after_sale
@@ -184,22 +179,21 @@ impl Sale {
 
     /// Returns the whole posting of the newest order, if its partner has the money and an equal order was sold before.
     #[inline]
-    fn known_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Vec<Leg>> {
+    fn known_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Arc<[Leg]>> {
         if self.after_sale.ledger.has_draft()
             || self.payment(order).is_some()
             || self.case(order).is_some()
         {
             return None;
         }
-        let policy = self
-            .after_sale
-            .policy_at(self.seating.sold_len().checked_sub(1)? as u32);
-        let price = self.orders.prices()?.of_order(order)?;
+        let sold = self.seating.last_sold()?;
+        let policy = self.after_sale.policy_at(sold.count());
+        let price = self.orders.prices()?.of_order(sold)?;
         let known = &self.after_sale.known_shares;
         let legs = &known
             .find(|known| known.are_of(price, policy, seller))?
             .collected;
-        (legs.first()?.currency == self.currency()).then(|| legs.clone())
+        (legs.first()?.currency == self.currency()).then(|| Arc::clone(legs))
     }
 
     pub(crate) fn draft(&mut self, account: Account, amount: i64) {

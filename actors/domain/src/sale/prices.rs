@@ -80,7 +80,7 @@ impl Sale {
 
     /// Returns what the price list and its rules ask for an order's tickets, whatever was paid.
     pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<Priced> {
-        self.priced(self.orders.prices()?.of_order(id)?)
+        self.priced(self.orders.price_of(id)?)
     }
 
     /// Returns the add-on sections with their categories.

@@ -355,7 +355,7 @@ impl Sale {
         self.seating.give_part_back(found.sold(), &freed, kept);
         if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
             prices.shrink(
-                order.id,
+                found.sold(),
                 rest,
                 self.seating.buyer(order.partner, order.buyer),
             );

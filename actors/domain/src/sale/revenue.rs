@@ -89,10 +89,7 @@ impl Sale {
 
     /// Returns what rules take off the tickets that an order has now.
     pub(crate) fn discount(&self, order: OrderId) -> i64 {
-        let price = self
-            .orders
-            .prices()
-            .and_then(|prices| prices.of_order(order));
+        let price = self.orders.price_of(order);
         price.map_or(0, |price| sum(price.off.iter().map(|off| off.amount)))
     }
 
@@ -159,7 +156,7 @@ fn direction(amount: i64) -> RevenueItem {
 
 fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, RevenueItem, i64)) {
     use RevenueItem::*;
-    for leg in &posting.legs {
+    for leg in posting.legs.iter() {
         let (debit, credit) = (leg.amount, leg.amount.wrapping_neg());
         // The legs that are not shares say where the money is, so they add up to what the buyer paid.
         let paid = match posting.cause {

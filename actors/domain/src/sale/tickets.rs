@@ -64,7 +64,7 @@ impl Sale {
             .seating
             .sold(bill.sold)
             .ok_or(Rejection::UnknownOrder)?;
-        let price = self.orders.prices().and_then(|prices| prices.of_order(id));
+        let price = self.orders.price_of(id);
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let gone = case.map_or(&[][..], |case| &case.gone);
         let numbers = (0..=u16::MAX).filter(|place| gone.binary_search(place).is_err());
@@ -124,7 +124,7 @@ impl Sale {
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
     pub fn bearer(&self, ticket: &Ticket) -> Bearer<'_> {
         let kind = self.orders.prices().and_then(|prices| {
-            let known = prices.list(prices.of_order(ticket.order)?.version)?;
+            let known = prices.list(self.orders.price_of(ticket.order)?.version)?;
             known.list.types.get(usize::from(ticket.kind?))
         });
         Bearer {

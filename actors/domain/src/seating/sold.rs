@@ -71,6 +71,11 @@ impl Seating {
         self.sold.len()
     }
 
+    #[inline]
+    pub(crate) fn last_sold(&self) -> Option<SoldNumber> {
+        Some(SoldNumber((self.sold.len() as u32).checked_sub(1)?))
+    }
+
     pub(crate) fn sold(&self, SoldNumber(number): SoldNumber) -> Option<&Sold> {
         self.sold.get(number as usize)
     }

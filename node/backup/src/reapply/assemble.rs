@@ -277,7 +277,7 @@ fn put_ledger(
     office.providers.clone_from(&versions.providers);
     let mut missing: Vec<_> = plan.records.values().flat_map(|it| &it.postings).collect();
     missing.sort_by_key(|(number, _)| *number);
-    let mut legs = missing.iter().flat_map(|(_, posting)| &posting.legs);
+    let mut legs = missing.iter().flat_map(|(_, posting)| posting.legs.iter());
     // All orders that use vouchers are one family with the transfers.
     if plan.records.contains_key(&TRANSFERS) || legs.any(|leg| leg.account == Account::Vouchers) {
         office.vouchers.clone_from(&recorded.vouchers);

@@ -1,6 +1,7 @@
 //! Decides which orders come back, and what each of them is afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use domain::ids::{HoldId, OrderId};
 use domain::ledger::Posting;
@@ -301,8 +302,7 @@ fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)
     let mut postings = recorded.postings_beyond(current);
     if current.is_early_report_of(recorded) {
         for (_, mut posting) in current.postings_beyond(recorded) {
-            posting
-                .legs
+            Arc::make_mut(&mut posting.legs)
                 .iter_mut()
                 .for_each(|leg| leg.amount = leg.amount.wrapping_neg());
             postings.push((usize::MAX, posting));

@@ -119,7 +119,8 @@ pub fn fingerprint(secret: [u8; 32]) -> [u8; 32] {
 }
 
 fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
-    for leg in &mut posting.legs {
+    let legs = Arc::make_mut(&mut posting.legs);
+    for leg in legs.iter_mut() {
         if let Account::Provider { provider }
         | Account::Disputed { provider }
         | Account::RefundsDue { provider }
@@ -128,7 +129,7 @@ fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
             *provider = numbers.get(*provider as usize).map_or(*provider, |it| *it);
         }
     }
-    posting.legs.sort_by_key(|leg| (leg.currency, leg.account));
+    legs.sort_by_key(|leg| (leg.currency, leg.account));
 }
 
 pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {

@@ -255,7 +255,7 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
         .postings()
         .filter(|it| (it.cause, it.order) != (Cause::Transfer, OrderId(0)));
     let ledger: i64 = postings
-        .flat_map(|posting| &posting.legs)
+        .flat_map(|posting| posting.legs.iter())
         .filter(|leg| matches!(leg.account, Account::Partner { partner } if is_own(partner)))
         .map(|leg| leg.amount)
         .sum();

@@ -22,7 +22,15 @@ impl Shop {
     #[track_caller]
     pub fn has_posted(&self, legs: &str) {
         let mut found: BTreeMap<String, i64> = BTreeMap::new();
-        for leg in &self.sale.books().postings().next_back().unwrap().legs {
+        for leg in self
+            .sale
+            .books()
+            .postings()
+            .next_back()
+            .unwrap()
+            .legs
+            .iter()
+        {
             *found
                 .entry(
                     format!("{:?}", leg.account)

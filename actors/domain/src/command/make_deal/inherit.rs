@@ -208,8 +208,9 @@ impl Sale {
             self.leaving_sections(old),
             self.seating.buyer(old.order.partner, old.order.buyer),
         );
-        if let Some(prices) = self.orders.prices_mut() {
-            prices.share(id, &leaving, price, buyer);
+        let sold = self.orders.bill(id).map(|bill| bill.sold);
+        if let Some((prices, sold)) = self.orders.prices_mut().zip(sold) {
+            prices.share(sold, &leaving, price, buyer);
         }
         let mut relatives = self
             .lineage(first)

@@ -174,34 +174,45 @@ impl Prices {
     ) {
         stock.clear();
         let at = (version as usize).wrapping_sub(1);
-        let Some(Version { known, given, .. }) = self.versions.get(at) else {
+        let Some(version) = self.versions.get(at) else {
             return;
         };
         let mut rest = had;
-        for ((rule, limits), place) in (0_u8..).zip(&known.list.limits).zip(given) {
+        stock.extend((0_u8..=u8::MAX).map_while(|rule| {
             let (had, later) =
                 rest.split_at(rest.iter().take_while(|off| off.rule == rule).count());
             rest = later;
-            let had_amount = amount(had);
-            let Some(given) = self.given.get(usize::from(*place)) else {
-                return;
-            };
-            let orders = given.orders.saturating_sub(u32::from(!had.is_empty()));
-            let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
-            let spent = given.amount.saturating_sub(had_amount);
-            let left = limits.budget.map(|budget| budget.saturating_sub(spent));
-            let budget = match is_used_up {
-                true => Some(0),
-                false => left,
-            };
-            let budget = budget.map(|left| left.max(had_amount));
-            let is_had = |most| had.is_empty() && given.is_had_by(buyer, most);
-            stock.push(Stock {
-                sold: given.tickets.saturating_sub(had.len() as u32),
-                budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
-                is_had: limits.uses_per_buyer.is_some_and(is_had),
-            });
-        }
+            self.stock_of(version, rule.into(), buyer, had)
+        }));
+    }
+
+    /// Returns one entry of `count_stock`; `None`: the list has no such rule.
+    #[inline]
+    pub(super) fn stock_of(
+        &self,
+        version: &Version,
+        rule: usize,
+        buyer: Option<Buyer>,
+        had: &[Off],
+    ) -> Option<Stock> {
+        let limits = version.known.list.limits.get(rule)?;
+        let given = self.given.get(usize::from(*version.given.get(rule)?))?;
+        let had_amount = amount(had);
+        let orders = given.orders.saturating_sub(u32::from(!had.is_empty()));
+        let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
+        let spent = given.amount.saturating_sub(had_amount);
+        let left = limits.budget.map(|budget| budget.saturating_sub(spent));
+        let budget = match is_used_up {
+            true => Some(0),
+            false => left,
+        };
+        let budget = budget.map(|left| left.max(had_amount));
+        let is_had = |most| had.is_empty() && given.is_had_by(buyer, most);
+        Some(Stock {
+            sold: given.tickets.saturating_sub(had.len() as u32),
+            budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
+            is_had: limits.uses_per_buyer.is_some_and(is_had),
+        })
     }
 
     /// See `CodeBook::settle`.
@@ -279,13 +290,15 @@ impl Prices {
             given: nothing.collect(),
             codes: self.codes.uncounted(),
             of_holds: IdTable::new(0),
-            of_orders: IdTable::new(0),
+            of_orders: Default::default(),
             forfeits: Vec::new(),
             scratch: Default::default(),
             stock: Vec::new(),
         };
+        let counts_buyers = self.given.iter().any(|given| given.by_buyer.is_some());
         for (id, price) in self.of_holds() {
-            anew.count(price, owners.of_hold(id).map(&whom), true);
+            let buyer = counts_buyers.then(|| owners.of_hold(id)).flatten();
+            anew.count(price, buyer.map(&whom), true);
         }
         for (id, price) in self.of_orders() {
             let (buyer, is_cancelled) = owners.of_order(id);

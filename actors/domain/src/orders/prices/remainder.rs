@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::given::amount;
 use super::{NewPrice, Prices};
-use crate::ids::{ChannelId, HoldId, OrderId};
+use crate::ids::{ChannelId, HoldId};
 use crate::price::{Off, Price, Spot};
-use crate::seating::Buyer;
+use crate::seating::{Buyer, SoldNumber};
 
 /// The part of a rule that returned tickets had, and that nobody else may have because the rule does not reopen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,9 +38,9 @@ impl Prices {
     }
 
     /// Gives an order the price of what has stayed.
-    pub(crate) fn shrink(&mut self, order: OrderId, mut rest: Price, buyer: Buyer) {
-        self.settle_codes(&mut rest, self.of_order(order).map(Arc::as_ref));
-        let Some(kept) = self.of_orders.get_mut(order.0) else {
+    pub(crate) fn shrink(&mut self, sold: SoldNumber, mut rest: Price, buyer: Buyer) {
+        self.settle_codes(&mut rest, self.of_order(sold).map(Arc::as_ref));
+        let Some(kept) = self.of_orders.get_mut(sold) else {
             return;
         };
         let rest = Arc::new(Price {
@@ -81,12 +81,12 @@ impl Prices {
     /// do not reopen leave the order now, or they would be counted twice.
     pub(crate) fn share(
         &mut self,
-        order: OrderId,
+        sold: SoldNumber,
         leaving: &[Option<u16>],
         heir: &Price,
         buyer: Buyer,
     ) {
-        let Some((before, known)) = self.of_order(order).cloned().zip(self.list(heir.version))
+        let Some((before, known)) = self.of_order(sold).cloned().zip(self.list(heir.version))
         else {
             return;
         };
@@ -110,7 +110,7 @@ impl Prices {
         });
         self.count(&before, Some(buyer), false);
         self.count(&after, Some(buyer), true);
-        if let Some(price) = self.of_orders.get_mut(order.0) {
+        if let Some(price) = self.of_orders.get_mut(sold) {
             *price = Arc::new(after);
         }
     }

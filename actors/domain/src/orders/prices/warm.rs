@@ -1,16 +1,10 @@
 //! Prefetches the tables of prices. See `Sale::warm_for`.
 
 use super::Prices;
-use crate::ids::{HoldId, OrderId};
+use crate::ids::HoldId;
 use crate::warm::Lines;
 
 impl Prices {
-    /// Touches the place that a new order will take.
-    #[inline]
-    pub(crate) fn warm_order<'a>(&'a self, order: OrderId, lines: &mut Lines<'a>) {
-        self.of_orders.warm_id(order.0, lines);
-    }
-
     #[inline]
     pub(crate) fn warm_hold<'a>(&'a self, hold: HoldId, lines: &mut Lines<'a>) {
         self.of_holds.warm_id(hold.0, lines);

@@ -211,10 +211,7 @@ impl Sale {
 
     /// Returns the shares of the funds that an order has now.
     pub(crate) fn earned(&self, order: OrderId) -> Posted {
-        let price = self
-            .orders
-            .prices()
-            .and_then(|prices| prices.of_order(order));
+        let price = self.orders.price_of(order);
         let shares = price.filter(|_| self.is_paid(order)).and_then(|price| {
             self.net_shares(
                 order,

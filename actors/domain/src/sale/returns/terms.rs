@@ -104,7 +104,7 @@ impl Sale {
     /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
         let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
-        let held = || Some(self.orders.prices()?.of_order(order)?.at_ms);
+        let held = || Some(self.orders.price_of(order)?.at_ms);
         let placed = self.orders.bill(order).map_or(0, |bill| bill.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
     }

@@ -36,7 +36,7 @@ impl Sale {
         let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
             return None;
         };
-        let face_value = self.orders.prices()?.of_order(order)?.total;
+        let face_value = self.orders.price_of(order)?.total;
         let amount = payment.paying()?.money.amount.saturating_sub(face_value);
         let (seller, source) = (self.nth_order(ticket.order)?, Source::Payment { order });
         (amount > 0).then_some(Premium {
@@ -66,7 +66,7 @@ impl Sale {
         if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
             return None;
         }
-        let legs = later.chain([sale]).flat_map(|posting| &posting.legs);
+        let legs = later.chain([sale]).flat_map(|posting| posting.legs.iter());
         let credits = legs
             .filter(|leg| leg.account.shares_prices())
             .map(|leg| (leg.account, leg.amount.wrapping_neg()));
