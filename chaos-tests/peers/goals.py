@@ -97,8 +97,12 @@ def measurement(name: str, arguments: argparse.Namespace) -> Measurement:
     return partial(onsale.bench, BENCH[kind], arguments.seconds)
 
 
-def number(value: float) -> str:
-    return f"{value:,.0f}" if value >= 100 else f"{value:.2f}"
+def number(value: float, goal: float | None = None) -> str:
+    """Rounds a value, but not to a goal that it differs from."""
+    decimals = 0 if value >= 100 else 2
+    while round(value, decimals) == goal != value:
+        decimals += 1
+    return f"{value:,.{decimals}f}"
 
 
 def markdown(rows: Sequence[Row], runs: Runs) -> str:
@@ -110,7 +114,7 @@ def markdown(rows: Sequence[Row], runs: Runs) -> str:
             [
                 row.title,
                 number(median(old)) if old else "",
-                number(median(new)),
+                number(median(new), goal),
                 f"{number(min(new))} to {number(max(new))}",
                 " ÷ ".join(figures) if row.divisor else "",
                 f"{row.describe(goal)}: {'met' if row.meets(median(new), goal) else 'missed'}" if goal else "",

@@ -1,8 +1,8 @@
-"""Tests the verdict of `goals.py --check`."""
+"""Tests the verdicts of `goals.py`."""
 
 import unittest
 
-from goals import check
+from goals import check, markdown
 from processes import RunError
 from ratios import ROWS
 from rounds import Runs
@@ -14,3 +14,4 @@ class CheckTest(unittest.TestCase):
         runs: Runs = {"new checkout": [{"ops_per_s": 79_700}], "new hot": [{"ops_per_s": 100_000}]}
         with self.assertRaisesRegex(RunError, r"checkout is 0\.797, but must be at least 0\.8"):
             check(rows, runs)
+        self.assertRegex(markdown(rows, runs), r"\| 0\.797 \|.*at least 0\.8: missed")
