@@ -30,6 +30,8 @@ SETTINGS = {
     "max_wal_size": "8GB",
     "checkpoint_timeout": "1h",
     "autovacuum": "off",
+    # A checkpoint must not remove what the standby has yet to fetch.
+    "wal_keep_size": "1GB",
     # Plans each statement once, and by index although the tables start empty.
     "plan_cache_mode": "force_generic_plan",
     "enable_seqscan": "off",
