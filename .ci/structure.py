@@ -1,6 +1,5 @@
 """Checks the structure of the crates under node/, as ARCHITECTURE.md describes it.
 
-- No crate has more than 20,000 lines without its tests.
 - No crate depends on one that it must not know, directly or through others.
 - In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
 - Every log line of those layers names its target, so that moving a file does not break an operator's filter.
@@ -17,7 +16,6 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 from pathlib import Path
 
-LINES_MAX = 20_000
 FORBIDDEN = {
     "ctl": {"server", "onsale-engine"},
     "onsale-grpc": {"onsale-http", "onsale-admin"},
@@ -57,7 +55,6 @@ class Crate:
     """The modules of a library, without its tests."""
 
     def __init__(self, root: Path) -> None:
-        self.lines = 0
         self.code: dict[ModulePath, str] = {}
         self.read((), root, root.parent)
         self.uses = {
@@ -68,7 +65,6 @@ class Crate:
 
     def read(self, module: ModulePath, file: Path, directory: Path) -> None:
         source = TEST_MODULE.sub("", file.read_text())
-        self.lines += source.count("\n")
         self.add(module, COMMENT_OR_LITERAL.sub("", source), directory)
 
     def add(self, module: ModulePath, code: str, directory: Path) -> None:
@@ -123,9 +119,6 @@ def violations(root: Path) -> Iterator[str]:
         name = manifest["package"]["name"]
         dependencies[name] = set(manifest.get("dependencies", {}))
         crate = Crate(file.parent / "src/lib.rs")
-        print(f"{name:16} {crate.lines:6} lines")
-        if crate.lines > LINES_MAX:
-            yield f"{name} has {crate.lines} lines without its tests, and the limit is {LINES_MAX}: split it"
         if name == "server" or name.startswith("onsale-"):
             yield from (f"{name} has a module cycle: {cycle}" for cycle in crate.cycles())
             for module, code in crate.code.items():

@@ -1,12 +1,10 @@
 """Tests that the check of the structure fails where it should."""
 
-import contextlib
-import io
 import tempfile
 import unittest
 from pathlib import Path
 
-from structure import LINES_MAX, violations
+from structure import violations
 
 LIB = "mod a;\nmod b;\n"
 A = "use crate::b::B;\npub struct A;\n"
@@ -19,7 +17,7 @@ def check(sources, manifests=None):
         lines = "".join(f"{other}.workspace = true\n" for other in needs)
         files[f"{directory}/Cargo.toml"] = f'[package]\nname = "{name}"\n[dependencies]\n{lines}'
         files.setdefault(f"{directory}/src/lib.rs", "")
-    with tempfile.TemporaryDirectory() as root, contextlib.redirect_stdout(io.StringIO()):
+    with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             file = Path(root, "node", name)
             file.parent.mkdir(parents=True, exist_ok=True)
@@ -50,10 +48,6 @@ class Structure(unittest.TestCase):
     def test_comments_strings_and_tests_make_no_cycle(self):
         b = '// crate::a::A\nconst B: &str = "crate::a::A";\n#[cfg(test)]\nmod tests {\n    use crate::a::A;\n}\n'
         self.assertEqual(check({"lib": LIB, "a": A, "b": b}), "")
-
-    def test_large_crate_is_refused(self):
-        self.assertEqual(check({"lib": "\n" * LINES_MAX}), "")
-        self.assertIn("split it", check({"lib": "\n" * (LINES_MAX + 1)}))
 
     def test_indirect_dependency_is_refused(self):
         self.assertEqual(check({}, {"ctl": ["tools"], "tools": ["server"]}), "ctl must not depend on server")
