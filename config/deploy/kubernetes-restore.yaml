@@ -28,7 +28,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: restore
-          image: onsale:0.3.0
+          image: onsale:0.4.0
           # Set --from to the location of the old backup.
           args: [restore, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
           securityContext:
