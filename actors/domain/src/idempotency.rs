@@ -21,6 +21,7 @@ pub use records::{RememberedRejection, RememberedSuccess, Watermark};
 use core::hint::black_box;
 
 use crate::bugs::{Bug, planted};
+use crate::features::Feature;
 use crate::ids::{IdempotencyKey, PartnerId};
 use crate::outcome::Outcome;
 use crate::pieces::Pieces;
@@ -121,7 +122,7 @@ impl Idempotency {
 
     /// See `Sale::raise_level`.
     pub(crate) fn raise_level(&mut self, level: u32) {
-        self.marks_rejections = level < 2;
+        self.marks_rejections = !Feature::OldKeysStayUsable.is_active_at(level);
     }
 
     /// See `Sale::warm`.

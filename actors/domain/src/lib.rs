@@ -19,6 +19,7 @@
 //!   price:      evaluates a price list, for orders
 //!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
 //!   image:      a point-in-time copy ──► state: restore, full hash
+//!   features:   which behaviour begins at which log level
 //!   invariants: what must always be true
 //! ```
 //!
@@ -55,6 +56,7 @@ pub mod command;
 mod compat;
 mod digest;
 mod digest_words;
+mod features;
 pub mod hold;
 mod hold_request;
 mod id_table;
@@ -94,6 +96,8 @@ mod warm;
 pub use command::PaymentNote;
 #[doc(hidden)]
 pub use compat::*;
+#[doc(hidden)]
+pub use features::Feature;
 pub use image::{Earned, Earnings, SaleImage};
 pub use orders::{BankTransfer, PaymentDetails, Wait, mod_97};
 pub use orders::{

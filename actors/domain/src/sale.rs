@@ -58,6 +58,7 @@ use std::sync::Arc;
 use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::audit_log::Record;
 use crate::change::{Change, Fact, SeatState};
+use crate::features::Feature;
 use crate::idempotency::Idempotency;
 use crate::ids::{Revision, SeatRef};
 use crate::orders::Orders;
@@ -135,10 +136,16 @@ impl Sale {
         })
     }
 
-    /// The log level by whose rules commands are decided now. A decision that came out otherwise in an
-    /// earlier version asks for it: a restart replays the log, and has to come to the same state.
+    /// Returns the log level by whose rules commands are decided now.
     pub fn level(&self) -> u32 {
         self.level
+    }
+
+    /// Returns whether the sale's log level has a feature.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn has(&self, feature: Feature) -> bool {
+        feature.is_active_at(self.level)
     }
 
     /// The log has come to a higher level. It never goes back.

@@ -44,6 +44,7 @@ use std::sync::Arc;
 
 use crate::bounds::FIRST_LEVEL;
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::pieces::Pieces;
@@ -165,7 +166,7 @@ impl Seating {
     pub(crate) fn raise_level(&mut self, level: u32) {
         if level != self.level {
             self.level = level;
-            self.ended.is_ordered = level >= 3;
+            self.ended.is_ordered = Feature::LatestHoldEnding.is_active_at(level);
             self.recount_usage();
         }
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::service::{Served, at_most, served};
 use crate::after_sale::ROWS_MAX;
+use crate::features::Feature;
 use crate::ids::PartnerId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -21,7 +22,7 @@ impl Sale {
         if policy.remind_at_ms != 0 {
             return Some((policy.remind_at_ms, policy.opens_at_ms));
         }
-        if self.level < 3 || policy.is_silent {
+        if !self.has(Feature::DefaultReminders) || policy.is_silent {
             return None;
         }
         let plan = self.room().map(|room| room.plan());

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::service::{Served, served};
 use crate::after_sale::OutboxTopic;
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::Cause;
 use crate::rejection::Rejection;
@@ -37,7 +38,7 @@ impl Sale {
         }
 
         self.changing = true;
-        if is_referred && self.level >= 3 && self.has_money_history(order) {
+        if is_referred && self.has(Feature::Reversals) && self.has_money_history(order) {
             let mut money = self.money_of(order);
             self.change_case(order, |case| case.referral.clone_from(referral));
             let before = core::mem::replace(&mut money.posted, self.earned(order));
@@ -63,7 +64,7 @@ impl Sale {
             let origin = Origin::Order { order };
             let number = self.keep((partner, false), origin, contact, known.contact, counted);
             self.address(order, number);
-            if self.level >= 3 && known.contact.is_some() && new.mail != old.mail {
+            if self.has(Feature::EmailChanges) && known.contact.is_some() && new.mail != old.mail {
                 self.change_case(order, |case| {
                     case.email_changes = case.email_changes.saturating_add(1)
                 });
@@ -84,7 +85,7 @@ impl Sale {
         let new = tags(self);
         let (paper, invoice) = (
             old.paper_to != new.paper_to,
-            old.invoice_to != new.invoice_to && self.level < 3,
+            old.invoice_to != new.invoice_to && !self.has(Feature::StoredInvoices),
         );
         self.tell(order, OutboxTopic::Addressed { paper, invoice });
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::service::{Served, served, short};
 use crate::after_sale::{Mark, OutboxTopic};
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -28,7 +29,9 @@ impl Sale {
             .map(|ticket| ticket.number);
         let unnamed = number.filter(|number| self.holder(*number).is_none());
         let done = self.describe_ticket(by, (order, place), holder, medium)?;
-        if let Some(number) = unnamed.filter(|_| self.level >= 3 && holder.is_some()) {
+        if let Some(number) =
+            unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some())
+        {
             if self.recipient(number).is_some() {
                 self.send_gift(number);
             } else if self.contact(order).is_some() {

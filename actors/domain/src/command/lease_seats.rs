@@ -7,6 +7,7 @@ use super::service::{Served, at_most};
 use super::{PaymentReference, Request};
 use crate::after_sale::{Lease, LeaseStage};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId};
 use crate::outcome::SeatRun;
 use crate::policy::SellerKind;
@@ -87,7 +88,7 @@ impl Sale {
             ];
             ends.into_iter()
                 .flatten()
-                .filter(|_| self.level >= 3)
+                .filter(|_| self.has(Feature::LeaseLimits))
                 .fold(until_ms, u64::min)
         });
         ends.collect()
@@ -95,7 +96,7 @@ impl Sale {
 
     /// An offline box office cannot check memberships or codes, so the type must be open to its whole channel.
     fn check_leased_type(&self, channel: ChannelId) -> Result<(), Rejection> {
-        let list = self.price_list().filter(|_| self.level >= 3);
+        let list = self.price_list().filter(|_| self.has(Feature::LeaseLimits));
         match list
             .as_ref()
             .and_then(|(_, known)| known.list.types.first())

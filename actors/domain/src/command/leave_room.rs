@@ -1,6 +1,7 @@
 //! `LeaveRoom`: a visitor gives the place up.
 
 use crate::command::Request;
+use crate::features::Feature;
 use crate::ids::VisitorId;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
@@ -12,7 +13,7 @@ impl Sale {
         request: &Request<'_>,
         visitor: VisitorId,
     ) -> Result<Done, Rejection> {
-        let may_return = self.level >= 3;
+        let may_return = self.has(Feature::RejoiningQueue);
         let done = self.in_room(|room, now_ms| {
             room.leave(visitor, request.partner, now_ms)?;
             if may_return {

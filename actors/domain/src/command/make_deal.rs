@@ -19,6 +19,7 @@ use super::{PaymentReference, Request};
 use crate::after_sale::{Fund, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::{BuyerId, HoldId, OrderId};
 use crate::ledger::{Account, Cause};
 use crate::orders::{Deal, Money, NewOrder, Payment};
@@ -252,7 +253,7 @@ impl Sale {
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
-        if let Some((_, goodwill)) = exchanged.filter(|_| self.level >= 3) {
+        if let Some((_, goodwill)) = exchanged.filter(|_| self.has(Feature::ExchangesKeepTerms)) {
             self.draft_exchange(order, goodwill, moved_premium);
         } else {
             self.draft_earnings(order);

@@ -2,6 +2,7 @@
 
 use super::service::{Served, served};
 use crate::after_sale::OutboxTopic;
+use crate::features::Feature;
 use crate::ids::{OrderId, SaleId};
 use crate::sale::Sale;
 use crate::season::{DisputeStatus, Season, Standing};
@@ -14,7 +15,9 @@ impl Sale {
         status: DisputeStatus,
     ) -> Served {
         let is_news = |known: &&Season| {
-            self.level >= 3 && known.terms.first == first && known.dispute.announced < status
+            self.has(Feature::SeasonDisputes)
+                && known.terms.first == first
+                && known.dispute.announced < status
         };
         if let Some(mut season) = self.season(order).filter(is_news).cloned() {
             if season.dispute.status < status && season.standing == Standing::Sold {

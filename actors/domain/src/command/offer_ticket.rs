@@ -3,6 +3,7 @@
 
 use super::service::{Served, served};
 use crate::after_sale::{CodeChange, Fund, Offer};
+use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::price::{AMOUNT_MAX, Paid, part_of, sum};
@@ -86,7 +87,7 @@ impl Sale {
         let now_ms = now_ms.max(self.now_ms);
         self.check_on_sale(Way::Resale, [self.bearer(ticket)], now_ms)?;
         self.check_unused(ticket.order, &[*ticket])?;
-        if self.level < 3 {
+        if !self.has(Feature::ResaleLimits) {
             return Ok(());
         }
         if self.is_high_demand() {
@@ -138,7 +139,9 @@ impl Sale {
 
     /// Returns what a ticket cost its buyer before goodwill refunds, up to its original price.
     fn resale_cap(&self, ticket: &Ticket) -> Option<i64> {
-        let order = self.order(ticket.order).filter(|_| self.level >= 3)?;
+        let order = self
+            .order(ticket.order)
+            .filter(|_| self.has(Feature::ResaleLimits))?;
         let Priced { price, by, .. } = self.listed_price_of_order(order.id)?;
         let at = self
             .tickets(order.id)
@@ -174,7 +177,7 @@ impl Sale {
         let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
         let funds = sum(self.funds(ticket.order).iter().map(|fund| fund.amount));
         paid.price = part_of(paid.price, funds, priced.price.total);
-        if self.level >= 3 {
+        if self.has(Feature::ChargeableAmounts) {
             paid.price = priced.by.list.chargeable(paid.price);
         }
         Ok((priced, paid))

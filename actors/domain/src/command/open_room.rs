@@ -1,5 +1,6 @@
 //! `OpenRoom`: an announced sale gets a waiting room, which opens the sale when it opens.
 
+use crate::features::Feature;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
@@ -17,7 +18,7 @@ impl Sale {
             return Err(Rejection::RoomPlanInvalid);
         }
         // Before log level 2 a key was one visitor, whoever sent it, and a room goes on as it began.
-        let own_keys = self.level >= 2 && !self.seating.rules().shared_buyers;
+        let own_keys = self.has(Feature::BuyersPerPartner) && !self.seating.rules().shared_buyers;
         let room = WaitingRoom::new(self.hash_seed, plan.clone())?.with_own_keys(own_keys);
         self.changing = true;
         self.room = Some(Box::new(room));

@@ -12,6 +12,7 @@
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;
 use crate::digest::mix;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::SeatRef;
@@ -193,7 +194,7 @@ impl Sale {
             None => prices.check(&wanted)?,
             Some(earlier) => prices.check_change(&wanted, earlier)?,
         };
-        if self.level < 3 {
+        if !self.has(Feature::PromoCodeUses) {
             price.forget_codes();
         }
         if !places.is_sorted() {

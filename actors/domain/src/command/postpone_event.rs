@@ -3,6 +3,7 @@
 
 use super::service::{Served, served};
 use crate::after_sale::EventStatus;
+use crate::features::Feature;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -20,7 +21,7 @@ impl Sale {
 
         self.changing = true;
         self.offer_refunds(starts_at_ms, answer_until_ms);
-        if self.level >= 3 {
+        if self.has(Feature::Schedules) {
             let schedule = self.after_sale.desk.schedule.get_or_insert_default();
             schedule.starts_at_ms = Some(starts_at_ms);
         }

@@ -5,6 +5,7 @@
 use super::make_deal::Agreed;
 use crate::change::Change;
 use crate::digest::mix;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::orders::{ChargeDisposition, ChargeName, Deal, Lapsed, Money, Payment, Verdict};
@@ -48,7 +49,10 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         // A node may still offer the sandbox for a moment after the sale has left test mode.
-        if self.level >= 3 && name.provider.is(Payment::TEST_PROVIDER) && !self.rules().test_mode {
+        if self.has(Feature::LeavingTestMode)
+            && name.provider.is(Payment::TEST_PROVIDER)
+            && !self.rules().test_mode
+        {
             return Err(Rejection::OnlyInTestMode);
         }
         let verdict = self.orders.judge(order, name, money)?;
@@ -82,7 +86,9 @@ impl Sale {
                 }
             },
             // The partner has been told that the payment is over, and may have sold the buyer other tickets.
-            (Verdict::Late(_), Some(payment)) if self.level >= 3 && !payment.is_open => {
+            (Verdict::Late(_), Some(payment))
+                if self.has(Feature::LateMoneyIsRefunded) && !payment.is_open =>
+            {
                 Err(ChargeDisposition::Owed)
             }
             (Verdict::Late(lapsed), Some(payment)) => {

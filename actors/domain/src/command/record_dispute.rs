@@ -7,6 +7,7 @@
 use super::service::{Served, served};
 use crate::after_sale::{Fund, OutboxTopic, ReversalReason, Source};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::{Charge, ChargeDisposition, ChargeName, Dispute, DisputeStage};
@@ -29,7 +30,7 @@ impl Sale {
                 && charge
                     .dispute()
                     .is_some_and(|lost| lost.amount == dispute.amount);
-            if is_late_win && self.level >= 3 {
+            if is_late_win && self.has(Feature::DisputeSettlement) {
                 // The seats may have been sold again, so only the money comes back.
                 self.change_charge(order, place, |charge| {
                     charge.outside_mut().reinstated = dispute.amount
@@ -43,7 +44,9 @@ impl Sale {
             .orders
             .bill(order)
             .is_some_and(|bill| bill.payment == name.reference);
-        let is_reversed = self.level >= 3 && dispute.stage == DisputeStage::Lost && is_the_orders;
+        let is_reversed = self.has(Feature::DisputeSettlement)
+            && dispute.stage == DisputeStage::Lost
+            && is_the_orders;
         let family = self.paid_by(order);
         let funded = family.iter().filter_map(|paid| {
             let fund = self

@@ -2,6 +2,7 @@
 
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::ChargeName;
@@ -34,11 +35,11 @@ impl Sale {
         }
         self.post(Cause::Refund, order);
         let mut seats = SeatRuns::default();
-        if is_lost && !is_done && self.level >= 3 {
+        if is_lost && !is_done && self.has(Feature::RefundFailures) {
             self.change_charge(order, place, |charge| charge.forget_part(number));
         }
         if is_news? {
-            if is_failure && self.level >= 3 {
+            if is_failure && self.has(Feature::RefundFailures) {
                 self.change_charge(order, place, |charge| charge.count_failure(number, now_ms));
             }
             seats = self.assign_advance(order, place, changes)?;

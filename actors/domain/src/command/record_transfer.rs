@@ -2,6 +2,7 @@
 
 use super::service::{Served, at_most, served};
 use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, key_of};
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
 use crate::price::{AMOUNT_MAX, Word};
@@ -57,7 +58,7 @@ impl Sale {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
             _ => AMOUNT_MAX,
         };
-        let is_off_step = self.level >= 3
+        let is_off_step = self.has(Feature::ChargeableAmounts)
             && matches!(transfer, Transfer::VoucherSold { .. })
             && amount != most.saturating_neg()
             && !self.is_on_step(None, amount);
@@ -67,7 +68,9 @@ impl Sale {
             });
         }
         let sold = match transfer {
-            Transfer::VoucherSold { key, .. } if self.level >= 3 && amount > 0 => Some(key),
+            Transfer::VoucherSold { key, .. } if self.has(Feature::VoucherSales) && amount > 0 => {
+                Some(key)
+            }
             _ => None,
         };
         if sold.is_some() {

@@ -4,6 +4,7 @@
 
 use super::service::{Served, at_most, served};
 use crate::after_sale::{Fund, ReversalReason};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::rejection::Rejection;
@@ -36,7 +37,7 @@ impl Sale {
     pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64) -> Served {
         let most = self.refundable(order)?;
         let is_on_step = amount == most || self.chargeable(order, amount) == amount;
-        if self.level < 3 || !(1..=most).contains(&amount) || !is_on_step {
+        if !self.has(Feature::GoodwillRefunds) || !(1..=most).contains(&amount) || !is_on_step {
             return Err(Rejection::AmountNotAllowed {
                 most: most.unsigned_abs(),
             });

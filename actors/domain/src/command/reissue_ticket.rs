@@ -4,6 +4,7 @@
 use super::service::at_most;
 use crate::after_sale::{CodeChange, OutboxTopic};
 use crate::command::Request;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
@@ -42,7 +43,7 @@ impl Sale {
             .ticket_records
             .change(ticket.number, |stub| stub.reissued_ms = self.now_ms);
         self.note_change(ticket.order);
-        if self.level >= 3 {
+        if self.has(Feature::TicketNotifications) {
             let place = ticket.number.place;
             self.tell(ticket.order, OutboxTopic::CodeChanged { place, cause });
         } else {

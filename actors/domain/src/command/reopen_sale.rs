@@ -4,6 +4,7 @@
 
 use crate::after_sale::{AfterSale, AfterSaleState};
 use crate::change::{Change, Fact, SeatState};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::Payments;
@@ -22,7 +23,7 @@ impl Sale {
         }
         self.changing = true;
         self.orders.clear(&self.seating, self.now_ms);
-        if self.level >= 2 {
+        if self.has(Feature::OrderFeed) {
             self.orders.begin_trial();
         }
         self.ticket_codes.clear();
@@ -30,7 +31,7 @@ impl Sale {
         if self.is_served {
             self.reopen_after_sale();
         }
-        if self.level >= 3 {
+        if self.has(Feature::OccupiedPlaces) {
             self.release_occupied(changes);
         }
         let runs = self.seating.give_all_back();

@@ -7,6 +7,7 @@ use super::service::{Served, served};
 use crate::after_sale::{Lease, LeaseStage, Reversal, ReversalReason, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::price::{part_of, sum};
@@ -127,7 +128,7 @@ impl Sale {
         let unsold = self.unreported(order);
         match self.check_leaving(order, &unsold, Rest::AsItIs) {
             Ok(leaving) if !unsold.is_empty() => {
-                if self.level >= 3 {
+                if self.has(Feature::UnsoldLeaseTickets) {
                     let (gross, net) = (leaving.refund(), sum(leaving.prices.values().copied()));
                     let mut money = self.money_of(order);
                     for (place, price) in &leaving.prices {

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::features::Feature;
 use crate::orders::PriceList;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
@@ -33,7 +34,7 @@ impl Sale {
                 return Err(Rejection::AnotherCurrency);
             }
         }
-        let abridges = self.level >= 3;
+        let abridges = self.has(Feature::AbridgedPriceLists);
         let has_room = self.orders.has_room_for(list)
             && self
                 .orders

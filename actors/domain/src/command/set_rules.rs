@@ -5,6 +5,7 @@
 //! later, the shared rest is zero and the floors are served first come, first served.
 
 use crate::change::{Change, Fact};
+use crate::features::Feature;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::rules::SaleRules;
@@ -21,7 +22,7 @@ impl Sale {
         let is_shared = self.seating.rules().shared_buyers;
         let mut rules = rules.clone();
         // A node that has not heard of `LeaveTestMode` yet must not undo it.
-        if self.level >= 3 {
+        if self.has(Feature::LeavingTestMode) {
             rules.test_mode = self.seating.rules().test_mode;
         }
         self.seating.set_rules(&rules);

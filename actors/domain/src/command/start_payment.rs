@@ -4,6 +4,7 @@
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::command::Request;
+use crate::features::Feature;
 use crate::ids::{HoldId, OrderId};
 use crate::outcome::Done;
 use crate::payment_reference::PaymentReference;
@@ -34,7 +35,7 @@ impl Sale {
             return Ok(done);
         }
         // A node without a provider accepts only orders that cost nothing.
-        if provider.is_empty() && self.level >= 3 {
+        if provider.is_empty() && self.has(Feature::FreeCheckout) {
             let total = money.amount.unsigned_abs();
             return Err(Rejection::PriceAboveMaximum { total });
         }

@@ -5,6 +5,7 @@ use super::service::{Served, served};
 use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::sale::Sale;
@@ -47,7 +48,10 @@ impl Sale {
     /// Refunds the premium of a resold ticket that has moved on since, so that a cancellation undoes a whole chain of resales.
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
-        if self.level >= 3 && self.desk().fate == EventStatus::Cancelled && premium > 0 {
+        if self.has(Feature::ResalePremiums)
+            && self.desk().fate == EventStatus::Cancelled
+            && premium > 0
+        {
             let mut reversing = self.begin_reversal(order, ReversalReason::Imposed);
             reversing.repay_premium(premium);
             self.reverse(reversing);
@@ -64,7 +68,7 @@ impl Sale {
         self.tell(order, OutboxTopic::EventCancelled);
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
-            if self.level >= 3 {
+            if self.has(Feature::UnsoldLeaseTickets) {
                 // Unsold tickets leave first, because nobody is owed a refund for them.
                 let _freed = self.close_lease(order, LeaseStage::Forced, changes);
             }

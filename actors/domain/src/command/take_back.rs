@@ -2,6 +2,7 @@
 
 use super::service::Served;
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::rejection::Rejection;
 use crate::sale::{Leaving, Rest, ReturnQuote, Sale};
@@ -20,7 +21,7 @@ impl Sale {
     ) -> Result<Leaving, Rejection> {
         self.check_credited(order)?;
         let leaving = self.check_take_back(order, places)?;
-        if self.level >= 3 && self.is_disputed(order) {
+        if self.has(Feature::DisputeSettlement) && self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }
         Ok(leaving)

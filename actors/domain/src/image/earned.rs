@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::SaleImage;
+use crate::features::Feature;
 use crate::ids::{ChannelId, SeatRef};
 use crate::order::OrderState;
 use crate::venue::{SectionPlan, Venue};
@@ -48,7 +49,10 @@ impl SaleImage {
         };
         let state = prices.state();
         let (lists, prices) = (state.lists, state.of_orders);
-        let after_sale = self.after_sale.iter().filter(|_| self.level >= 3);
+        let after_sale = self
+            .after_sale
+            .iter()
+            .filter(|_| Feature::NetOrderPrices.is_active_at(self.level));
         let cases: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
         for case in cases.values().filter(|case| case.withheld() > 0) {
             earnings.total = earnings.total.saturating_add(case.withheld());

@@ -1,6 +1,7 @@
 //! The invariants of reversals, from log level 3 on.
 
 use crate::after_sale::{Fund, Invoice};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause, Posted};
 use crate::price::sum;
@@ -9,7 +10,7 @@ use crate::violation::Claim;
 
 impl Sale {
     pub(super) fn check_reversals(&self, claim: &mut Claim<'_>) {
-        if self.level < 3 || self.orders.prices().is_none() {
+        if !self.has(Feature::Reversals) || self.orders.prices().is_none() {
             return;
         }
         let orders = || self.orders.bills().map(|(order, _)| order);

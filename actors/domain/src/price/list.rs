@@ -2,6 +2,7 @@
 
 use super::options::{PurchaseOptions, Word};
 use super::{AMOUNT_MAX, Fee, Kind, Per, Price, Round, Taxes, Terms, WHOLE_PPM};
+use crate::features::Feature;
 use crate::ids::ChannelId;
 use crate::promo_codes::{EnteredCodes, TargetKind};
 
@@ -201,9 +202,9 @@ impl List {
     /// Returns the lowest log level that can hold the list.
     pub fn level(&self) -> u32 {
         if self.terms.is_corrected() || self.has_level_3_keys() {
-            3
+            Feature::CorrectedPrices.level()
         } else {
-            2
+            Feature::Prices.level()
         }
     }
 

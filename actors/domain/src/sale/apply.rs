@@ -6,6 +6,7 @@ use crate::change::Change;
 use crate::command::{Command, Request, Retry, Service};
 use crate::digest::mix;
 use crate::digest_words::rejection_words;
+use crate::features::Feature;
 use crate::idempotency::Recall;
 use crate::outcome::{Done, Outcome, SeatRuns};
 use crate::rejection::Rejection;
@@ -130,7 +131,7 @@ impl Sale {
     fn is_certainly_unpaid(&self, request: &Request<'_>) -> bool {
         match &request.command {
             Command::ConfirmHold { hold, .. } => {
-                self.level >= 2 && self.seating.hold(*hold).is_some()
+                self.has(Feature::OldKeysStayUsable) && self.seating.hold(*hold).is_some()
             }
             Command::Service(service) => {
                 matches!(**service, Service::SellAtCounter { hold, .. } if self.seating.hold(hold).is_some())

@@ -9,6 +9,7 @@ mod level_2;
 use crate::after_sale::{
     Invoice, InvoiceAmounts, InvoiceKind, InvoicedOrder, OutboxEntry, OutboxTopic, Reversal,
 };
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::orders::Charge;
 use crate::price::sum;
@@ -84,7 +85,7 @@ impl Sale {
 
     /// Has an order's invoice brought up to date when the command ends. Call it before the order changes.
     pub(crate) fn mark_for_invoicing(&mut self, order: OrderId) {
-        if self.level < 3 || self.after_sale.to_invoice.contains_key(&order) {
+        if !self.has(Feature::StoredInvoices) || self.after_sale.to_invoice.contains_key(&order) {
             return;
         }
         self.changing = true;

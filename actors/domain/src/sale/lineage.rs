@@ -6,6 +6,7 @@
 //! by staff, is never charged.
 
 use crate::after_sale::{EventStatus, Fund, Lineage, ReversalReason};
+use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId};
 use crate::price::{Located, Price, Unearned, sum};
 use crate::sale::{Leaving, Sale};
@@ -199,7 +200,7 @@ impl Sale {
     /// Records what an exchange or a resale keeps of the old tickets' money.
     pub(crate) fn note_retained(&mut self, old: &Leaving) {
         let amount = old.kept().saturating_sub(old.withheld);
-        if self.level >= 3 && amount > 0 {
+        if self.has(Feature::Reversals) && amount > 0 {
             self.change_lineage(old.order.id, |it| {
                 it.retained = it.retained.saturating_add(amount)
             });

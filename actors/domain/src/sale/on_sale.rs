@@ -8,6 +8,7 @@ mod hold;
 
 use crate::after_sale::EventStatus;
 use crate::check_in::Bearer;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::outcome::SeatRuns;
 use crate::price::Price;
@@ -56,7 +57,7 @@ impl Sale {
         match way {
             Way::House if phase == Phase::Announced => Ok(()),
             Way::Purchase | Way::House => Err(Rejection::NotOnSale { phase }),
-            _ if self.level < 3 => Ok(()),
+            _ if !self.has(Feature::SalesGuard) => Ok(()),
             Way::Checkout | Way::Resale if is_cancelled => Err(Rejection::EventCancelled),
             Way::Checkout => Ok(()),
             Way::Quote if phase != Phase::Closed => Ok(()),
@@ -65,7 +66,7 @@ impl Sale {
     }
 
     fn check_in_time(&self, way: Way, ticket: Bearer<'_>, now_ms: u64) -> Result<(), Rejection> {
-        if self.level < 3 {
+        if !self.has(Feature::SalesGuard) {
             return Ok(());
         }
         if let Some(section) = ticket.section
@@ -95,7 +96,7 @@ impl Sale {
             || timetable
                 .first_end_ms
                 .is_some_and(|end_ms| end_ms <= now_ms))
-            && self.level >= 3
+            && self.has(Feature::SalesGuard)
     }
 
     /// Passes a hold that is about to be paid through the guard.

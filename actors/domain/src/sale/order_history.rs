@@ -1,6 +1,7 @@
 //! Reads what became of an order: its number, why it ended, and the orders that continue it.
 
 use crate::after_sale::{EventStatus, GroupStage, ReversalReason};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::sale::Sale;
 
@@ -78,7 +79,7 @@ impl Sale {
 
     /// Links an order to the new order of an exchange. Call it just after the old tickets were taken back.
     pub(crate) fn note_exchange(&mut self, old: OrderId, new: OrderId) {
-        if self.level >= 3 {
+        if self.has(Feature::OrderHistory) {
             let reversal = self.reversals(old).len().saturating_sub(1) as u32;
             self.change_case(old, |case| case.exchanges.push((reversal, new)));
         }

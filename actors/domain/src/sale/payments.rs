@@ -1,5 +1,6 @@
 //! Reads payments that came through providers.
 
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::orders::{Money, OrderMark, OrderUpdates, Payment, Payments, Stage};
 use crate::payment_reference::PaymentReference;
@@ -99,7 +100,7 @@ impl Sale {
     /// Tells whoever follows the orders that something has happened to one.
     pub(crate) fn note_change(&mut self, order: OrderId) {
         // Before that no snapshot held it.
-        if self.level >= 2 {
+        if self.has(Feature::OrderFeed) {
             self.orders.note_change(order);
         }
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::after_sale::{Case, Fund, OutboxTopic, Source};
+use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::ledger::{Account, Cause, Currency, KnownShares, Leg, Parties, Shares};
 use crate::order::OrderState;
@@ -245,7 +246,7 @@ impl Sale {
 
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
-            if self.level < 3 && cause.amends_a_sale() {
+            if !self.has(Feature::Reversals) && cause.amends_a_sale() {
                 self.after_sale.level_2_postings.insert((order, number));
             }
             self.after_sale

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::features::Feature;
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::{PriceList, Wanted};
 use crate::outcome::SeatRuns;
@@ -67,7 +68,7 @@ impl Sale {
     /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
     pub fn price_of_order(&self, id: OrderId) -> Option<Priced> {
         let mut priced = self.listed_price_of_order(id)?;
-        if let Some(case) = self.case(id).filter(|_| self.level >= 3) {
+        if let Some(case) = self.case(id).filter(|_| self.has(Feature::NetOrderPrices)) {
             let channel = self.seating.sold(self.orders.bill(id)?.sold)?.channel;
             priced.price =
                 priced
@@ -104,7 +105,7 @@ impl Sale {
         let unknown = spots.iter().filter(|spot| spot.section.is_none());
         let mut sections: BTreeMap<u16, Vec<u16>> =
             unknown.map(|spot| (spot.category, Vec::new())).collect();
-        if sections.is_empty() || self.level < 3 {
+        if sections.is_empty() || !self.has(Feature::QuotesFindSections) {
             return spots.to_vec();
         }
         for (at, section) in (0..=u16::MAX).zip(&self.venue.sections) {

@@ -18,6 +18,7 @@ use super::postings::draw;
 use crate::after_sale::{Fund, LeaseStage, OutboxTopic, ReversalReason, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::order::Order;
@@ -213,7 +214,7 @@ impl Sale {
     ) -> (SeatRuns, Vec<Fund>) {
         self.changing = true;
         let (id, partner) = (leaving.order.id, leaving.order.partner);
-        let taken = if self.level >= 3 {
+        let taken = if self.has(Feature::Reversals) {
             self.reverse_tickets(leaving, credit, changes)
         } else {
             self.take_back_at_level_2(leaving, credit, changes)

@@ -2,6 +2,7 @@
 
 use crate::change::Change;
 use crate::check_in::Bearer;
+use crate::features::Feature;
 use crate::rejection::Phase;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
@@ -35,7 +36,7 @@ impl Sale {
             .after_sale
             .timetable
             .gates_close_ms()
-            .filter(|_| self.level >= 3);
+            .filter(|_| self.has(Feature::SalesGuard));
         gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::after_sale::{EventStatus, OutboxEntry, OutboxTopic, SlowStage};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::orders::{
@@ -111,7 +112,7 @@ impl Sale {
                 ..PaymentDetails::default()
             })
         };
-        if self.level < 3 {
+        if !self.has(Feature::SlowPayments) {
             return Ok(None);
         }
         if !provider.is(Payment::BANK_TRANSFER) {
@@ -175,7 +176,10 @@ impl Sale {
         was_processing: bool,
         changes: &mut Vec<Change>,
     ) {
-        let Some(payment) = self.payment(order).filter(|_| self.level >= 3) else {
+        let Some(payment) = self
+            .payment(order)
+            .filter(|_| self.has(Feature::SlowPayments))
+        else {
             return;
         };
         if payment.stage == Stage::Paid {

@@ -3,6 +3,7 @@
 
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold_request::PlaceHold;
 use crate::ids::{BuyerId, PartnerId, VisitorId};
 use crate::outcome::{Done, SeatRuns};
@@ -60,7 +61,7 @@ impl Sale {
             }
         };
         may.map_err(|refusal| match refusal {
-            Refusal::PassInvalid(_) if self.level < 2 => Rejection::PassInvalid {
+            Refusal::PassInvalid(_) if !self.has(Feature::PassFaults) => Rejection::PassInvalid {
                 fault: PassFault::Unsaid,
             },
             refusal => refusal.into(),

@@ -3,6 +3,7 @@
 //! A lost dispute stays `Open` here: the cancellation that follows it tells the other events.
 
 use super::Season;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::orders::DisputeStage;
 use crate::price::sum;
@@ -44,8 +45,9 @@ impl Season {
 impl Sale {
     /// Records in the first event that the others have to hear of a dispute.
     pub(crate) fn dispute_season(&mut self, order: OrderId, stage: DisputeStage) {
-        let is_paid_here =
-            |season: &&Season| self.level >= 3 && !season.kept.is_empty() && !season.is_refunded();
+        let is_paid_here = |season: &&Season| {
+            self.has(Feature::SeasonDisputes) && !season.kept.is_empty() && !season.is_refunded()
+        };
         if let Some(mut season) = self.season(order).filter(is_paid_here).cloned() {
             season.dispute.status = match stage {
                 DisputeStage::Open => DisputeStatus::Open,

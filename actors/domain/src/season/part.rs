@@ -4,6 +4,7 @@ use super::{PINNED_MS, PURCHASE, Season, Share, Stage, Standing};
 use crate::after_sale::EventStatus;
 use crate::after_sale::ReversalReason;
 use crate::change::{Change, Fact};
+use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
@@ -87,7 +88,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<i64, Rejection> {
         // The first event would refund the whole share, including what staff have kept of it.
-        if self.level >= 3 && season.share.is_some() && self.kept(order) > 0 {
+        if self.has(Feature::Reversals) && season.share.is_some() && self.kept(order) > 0 {
             let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
@@ -133,7 +134,7 @@ impl Sale {
                 self.drop_refunds_on_hold(order, season);
             }
             let freed = leaving.map(|leaving| self.refund(leaving.because(reason), changes));
-            if self.level >= 3 && season.share.is_some() {
+            if self.has(Feature::Reversals) && season.share.is_some() {
                 self.refund_kept(order, i64::MAX, reason);
             }
             // The first event refunds all shares together with its decision.

@@ -3,6 +3,7 @@
 //! While it is held or sold, such a seat is *lent*. It keeps its purpose, so that it can be blocked again.
 
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::seating::Seating;
@@ -58,6 +59,6 @@ impl Seating {
             self.seats.state(seat),
             Some(SeatState::Held | SeatState::Sold)
         );
-        is_taken && self.level >= 3 && purpose.is_house()
+        is_taken && Feature::HouseSeats.is_active_at(self.level) && purpose.is_house()
     }
 }

@@ -13,6 +13,7 @@
 //! is nobody in particular; before it everybody with one key was one person.
 
 use crate::bugs::{Bug, planted};
+use crate::features::Feature;
 use crate::id_table::IdTable;
 use crate::ids::{BuyerId, ChannelId, PartnerId};
 use crate::rejection::Rejection;
@@ -39,10 +40,12 @@ impl Usage {
     pub(crate) fn new(seed: u64, rules: &SaleRules, level: u32) -> Usage {
         Usage {
             counts_buyers: rules.buyer_limit > 0,
-            whose: match (level, rules.shared_buyers) {
-                (..2, _) => Whose::First,
-                (_, true) => Whose::All,
-                (_, false) => Whose::Partner { seed },
+            whose: if !Feature::BuyersPerPartner.is_active_at(level) {
+                Whose::First
+            } else if rules.shared_buyers {
+                Whose::All
+            } else {
+                Whose::Partner { seed }
             },
             buyers: IdTable::new(seed),
             channels: Vec::new(),

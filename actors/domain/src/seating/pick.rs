@@ -10,6 +10,7 @@ pub(crate) use composed::Composed;
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{ChannelId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
@@ -362,7 +363,7 @@ impl Seating {
         split: bool,
     ) -> Result<Offer, Rejection> {
         let mut best = self.seats.best(choice, quantity);
-        if choice.accessible && self.level >= 3 {
+        if choice.accessible && Feature::CompanionSeats.is_active_at(self.level) {
             let is_free = |seat| self.seats.state(seat) == Some(SeatState::Free);
             best = self
                 .seats
@@ -373,7 +374,10 @@ impl Seating {
         }
         let (free, held) = self.seats.free_and_held(choice);
         if free < u32::from(quantity) {
-            let is_none = self.level >= 2 && free == 0 && held == 0 && !self.seats.has(choice);
+            let is_none = Feature::NoSuchSeats.is_active_at(self.level)
+                && free == 0
+                && held == 0
+                && !self.seats.has(choice);
             return Err(match is_none {
                 true => Rejection::NoSuchSeats,
                 false => self.sold_out(free, held),
@@ -389,7 +393,7 @@ impl Seating {
     }
 
     fn pick_pieces(&mut self, choice: &Choice<'_>, plan: &SplitPlan) -> Result<(), Rejection> {
-        if self.level >= 2
+        if Feature::NearbySplits.is_active_at(self.level)
             && let Some(places) = self.seats.near(choice, plan)
         {
             self.scratch.picked.extend(places);

@@ -2,6 +2,7 @@
 
 use crate::bits::{low_bits, set_bits};
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::seating::Seating;
@@ -15,8 +16,9 @@ impl Seating {
     /// Adds a hold, if it may be there at `now_ms` and its seats are its own.
     pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
         let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-        let may_be_reservation =
-            self.level >= 3 && hold.buyer.0 == 0 && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
+        let may_be_reservation = Feature::HouseSeats.is_active_at(self.level)
+            && hold.buyer.0 == 0
+            && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
         let is_timely = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
             && (life_ms <= u64::from(u32::MAX)

@@ -4,6 +4,7 @@
 use super::check::{Agreed, Given, Taken};
 use crate::after_sale::{Fund, OutboxTopic, Premium};
 use crate::command::service::at_most;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{ChannelId, OrderId};
 use crate::outcome::SeatRuns;
@@ -80,7 +81,7 @@ impl Sale {
     ) -> Price {
         let Some(known) = self
             .price_list_of(price.version)
-            .filter(|_| self.level >= 3)
+            .filter(|_| self.has(Feature::ExchangesKeepTerms))
         else {
             return price;
         };
@@ -106,7 +107,9 @@ impl Sale {
         at_ms: u64,
     ) -> Result<Exchange, Rejection> {
         let (price, given) = match (own, self.price_of_leaving(&old)) {
-            (Some(price), given) if self.level >= 3 => (price, given.unwrap_or_default()),
+            (Some(price), given) if self.has(Feature::ExchangesKeepTerms) => {
+                (price, given.unwrap_or_default())
+            }
             (price, _) => {
                 let payable = price.as_ref().map_or(0, |price| price.total);
                 return Ok(Exchange {

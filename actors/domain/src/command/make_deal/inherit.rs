@@ -4,6 +4,7 @@ use core::cmp::Reverse;
 
 use crate::after_sale::Lineage;
 use crate::command::service::at_most;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::price::{Located, Price, sum, times};
@@ -95,7 +96,7 @@ impl Sale {
     ) -> Option<Lineage> {
         let has_own_discounts =
             price.is_some_and(|price| price.origin == 0 && !price.off.is_empty());
-        (self.level >= 3).then(|| Lineage {
+        self.has(Feature::ExchangesKeepTerms).then(|| Lineage {
             first: Some(self.first_order(old.order.id)),
             notices_ms: self.notices_after(old, (sections, price), at_ms),
             is_second_hand: self.is_second_hand(old.order.id) && !has_own_discounts,

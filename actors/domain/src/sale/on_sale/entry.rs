@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::check_in::{Bearer, EntryRule};
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::sale::Sale;
 use crate::schedule::DEFAULT_DURATION_MS;
@@ -37,7 +38,10 @@ impl Sale {
     #[inline]
     pub fn entry_misses_event(&self, now_ms: u64) -> bool {
         let policy = self.policy();
-        if policy.entry.ways.is_empty() || !policy.inventory.slots.is_empty() || self.level < 3 {
+        if policy.entry.ways.is_empty()
+            || !policy.inventory.slots.is_empty()
+            || !self.has(Feature::MisdatedEntryStopsSales)
+        {
             return false;
         }
         let Some(starts_ms) = self.event_starts_ms() else {

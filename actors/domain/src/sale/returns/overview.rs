@@ -1,6 +1,7 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
 
 use crate::after_sale::EventStatus;
+use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::policy::{Policy, RefundTier, TransferPolicy};
 use crate::price::{List, Price, WHOLE_PPM, part_of};
@@ -106,7 +107,7 @@ impl Sale {
         for ticket in self.tickets(order)? {
             let named = (ticket.number.place, self.bearer(&ticket).kind);
             terms.add(policy, Some(named), from_ms, |tier| match policy.returns {
-                None if self.level < 3 => u64::MAX,
+                None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
                 _ => self.tier_ends_ms(tier, &ticket),
             });
         }

@@ -2,12 +2,13 @@
 
 use super::Leaving;
 use crate::after_sale::{Fund, Premium};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn leaving_premium(&self, leaving: &Leaving) -> i64 {
-        if self.level >= 3 && leaving.staying.is_empty() {
+        if self.has(Feature::ResalePremiums) && leaving.staying.is_empty() {
             self.premium(leaving.order.id)
         } else {
             0

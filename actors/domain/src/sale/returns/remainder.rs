@@ -2,6 +2,7 @@
 
 use super::Rest;
 use crate::after_sale::Fund;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Shares;
 use crate::order::Order;
@@ -53,7 +54,7 @@ impl Sale {
         } else {
             self.reprice(order, whole, stays)?
         };
-        if self.level < 3 {
+        if !self.has(Feature::Reversals) {
             return Some(Remainder {
                 funds: price.total,
                 price,
@@ -86,7 +87,9 @@ impl Sale {
 
     fn reprice(&self, order: &Order, whole: &Price, stays: &[Option<u16>]) -> Option<Price> {
         if whole.origin > 0
-            || self.level >= 3 && self.has_money_history(order.id) && self.covered(order.id) > 0
+            || self.has(Feature::ExchangesKeepTerms)
+                && self.has_money_history(order.id)
+                && self.covered(order.id) > 0
         {
             return self.shared_rest(order.id, stays, order.channel);
         }
@@ -106,7 +109,7 @@ impl Sale {
         let funds = Fund::total(&self.funds(order));
         let mut stays = rest.map_or(0, |rest| rest.funds).min(funds);
         let rest = rest.map(|rest| &rest.price);
-        if self.level < 3 {
+        if !self.has(Feature::Reversals) {
             let of_rest = rest.and_then(|rest| self.shares(order, rest, sections));
             return (
                 funds.saturating_sub(stays),

@@ -4,6 +4,7 @@
 //! an order without money has nothing left on any account.
 
 use crate::after_sale::{Fund, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason, Source};
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, Posted, Shares};
 use crate::orders::{Charge, Payment};
@@ -163,7 +164,7 @@ impl Sale {
 
     /// Records what the buyer of a new order paid to a seller above face value.
     pub(crate) fn note_premium(&mut self, order: OrderId, seller: OrderId, amount: i64) {
-        if self.level >= 3 && amount > 0 {
+        if self.has(Feature::ResalePremiums) && amount > 0 {
             let source = self
                 .payment(order)
                 .map_or(Source::Partner, |_| Source::Payment { order });

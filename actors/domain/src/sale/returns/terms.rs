@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::{Leaving, Rest, ReturnQuote};
 use crate::after_sale::{EventStatus, ReversalReason};
 use crate::bugs::{Bug, planted};
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::policy::{RefundTier, Returns};
 use crate::price::{WHOLE_PPM, part_of, sum};
@@ -40,7 +41,9 @@ impl Sale {
         };
         let with_end = |tier: &RefundTier| (self.tier_ends_ms(tier, ticket), *tier);
         match &policy.returns {
-            None if self.level < 3 => (vec![(u64::MAX, RefundTier::UNTIL_END)], true),
+            None if !self.has(Feature::TicketRefundDeadlines) => {
+                (vec![(u64::MAX, RefundTier::UNTIL_END)], true)
+            }
             None => (vec![with_end(&RefundTier::UNTIL_END)], true),
             Some(returns) if is_final(returns) => (Vec::new(), false),
             Some(returns) => (
@@ -140,7 +143,7 @@ impl Sale {
         self.orders.check_paid(order, partner)?;
         let number = self.terms_number(order);
         let is_excused = self.is_excused(order, now_ms);
-        let rest = if is_excused && self.level >= 3 {
+        let rest = if is_excused && self.has(Feature::ExcusedReturns) {
             Rest::AsItIs
         } else {
             rest
@@ -159,7 +162,7 @@ impl Sale {
         });
         let (tiers, with_fees) = match &policy.returns {
             _ if is_excused => return Ok(leaving),
-            None if self.level < 3 => return Ok(leaving),
+            None if !self.has(Feature::TicketRefundDeadlines) => return Ok(leaving),
             None => (&[RefundTier::UNTIL_END][..], true),
             Some(returns) => terms(returns),
         };
@@ -181,7 +184,7 @@ impl Sale {
         if !with_fees {
             leaving.for_fees = 0;
         }
-        if self.level >= 3 && leaving.kept() > 0 {
+        if self.has(Feature::ChargeableAmounts) && leaving.kept() > 0 {
             let refund = self.chargeable(order, leaving.refund());
             leaving.for_fees = leaving.for_fees.min(refund);
             leaving.for_tickets = refund.saturating_sub(leaving.for_fees);
@@ -229,7 +232,7 @@ impl Sale {
 
     pub(super) fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {
         let notice_ms = self.notice_ms(ticket);
-        if self.level < 3 {
+        if !self.has(Feature::TicketRefundDeadlines) {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)
         } else if *tier == RefundTier::UNTIL_END {
             self.ticket_ends_ms(ticket).unwrap_or(u64::MAX)

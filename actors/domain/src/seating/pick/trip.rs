@@ -5,6 +5,7 @@
 
 use crate::bits::set_bits;
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::ids::SeatRef;
 use crate::inventory::{STOPS_MAX, Trip};
 use crate::outcome::SeatRun;
@@ -46,7 +47,7 @@ impl Seating {
         let waste = |window: &&[Candidate]| window.iter().map(|one| one.waste).sum::<u32>();
         let together = windows.clone().filter(|window| is_together(window));
         let together = together.min_by_key(waste);
-        if choice.accessible && self.level >= 3 {
+        if choice.accessible && Feature::CompanionSeats.is_active_at(self.level) {
             let marked = together.and_then(<[Candidate]>::first).map(|one| SeatRun {
                 section: one.seat.section,
                 count: quantity,

@@ -1,0 +1,143 @@
+//! The table of features: every behaviour that begins at a log level.
+//!
+//! Old log entries must replay as they were decided, and a node must write nothing that the others cannot read. A new
+//! format or a changed decision therefore gets a row here, and code asks for it by name. A released row keeps its level.
+//! A new command needs no row, because the command table has its level.
+
+macro_rules! features {
+    ($($level:literal $name:ident $description:literal;)*) => {
+        /// A behaviour that is active from a log level on.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Feature {
+            $(#[doc = $description] $name,)*
+        }
+
+        impl Feature {
+            /// Every feature, in the order of their levels.
+            pub const ALL: &[Feature] = &[$(Feature::$name),*];
+
+            /// Returns the first log level that has the feature.
+            #[inline(always)]
+            pub const fn level(self) -> u32 {
+                match self {
+                    $(Feature::$name => $level,)*
+                }
+            }
+
+            /// Returns a sentence that says what the feature does.
+            pub const fn description(self) -> &'static str {
+                match self {
+                    $(Feature::$name => $description,)*
+                }
+            }
+        }
+    };
+}
+
+features! {
+    // Release 0.2: formats and operations.
+    2 SnapshotChapters "A sale's snapshot consists of versioned chapters.";
+    2 Documents "The log can hold documents, which are too large for a command record.";
+    2 RecordMarks "A command record can mark a hold time that the node filled in.";
+    2 AuditLog "Log entries name the person who asked for them.";
+    2 Moves "An event can move to another group.";
+    2 Sites "Nodes have a site and a zone, and can be standbys.";
+    2 Invitations "A node can join with an invitation.";
+    2 Roles "Keys can have roles other than partner and operator.";
+    2 FeatureFlags "Feature flags are stored in the cluster map.";
+    2 LoadShedding "An operator can shed load throughout the cluster.";
+    2 Listings "An event can have a listing in the catalogue.";
+    2 EventEditing "An event can be renamed, given another date, or deleted.";
+
+    // Release 0.2: selling.
+    2 Prices "An event can have a price list, and its orders have tickets.";
+    2 PurchaseOptions "A hold can name ticket types and codes, and a payment reference can be long.";
+    2 Payments "Buyers can pay through a payment provider.";
+    2 PersonalData "An event can store encrypted personal data.";
+    2 OrderFeed "Changes to orders are recorded in a feed, which restarts when a test sale is reopened.";
+    2 BuyersPerPartner "Each partner has its own buyer keys, unless the rules share them.";
+    2 OldKeysStayUsable "A forgotten rejection expires no idempotency keys, and any key can confirm a live hold.";
+    2 BlockPurposes "Seats can be blocked for a named purpose.";
+    2 NearbySplits "Best available seats the parts of a split party near each other.";
+    2 NoSuchSeats "A request for a kind of seat that the venue lacks is not reported as sold out.";
+    2 PassFaults "The refusal of a waiting-room pass says why it is invalid.";
+
+    // Release 0.3: organisers and events.
+    3 Team "Team members sign in with a password or single sign-on.";
+    3 OrderScope "A box office's key states whether it handles other partners' orders.";
+    3 HouseBoxOffice "The console sells through a built-in box office.";
+    3 PairedPhones "A phone can be paired for check-in.";
+    3 Branding "Organisers have profiles and uploads, and listings have display names.";
+    3 PlanDrawings "A new event stores the stage and shapes of its seating plan.";
+    3 Schedules "An event has a time zone, an end and a sales window, which its sale follows.";
+    3 Series "An event can be copied to other dates.";
+    3 Imports "Spreadsheets can be imported into events.";
+    3 LeavingTestMode "An event can leave test mode for good, and sandbox payments need test mode.";
+
+    // Release 0.3: selling.
+    3 SalesGuard "Nothing is sold once the event is cancelled, or its sales window, time slot or entry has ended.";
+    3 MisdatedEntryStopsSales "Nothing is sold while the entry rules miss the event's date.";
+    3 LeaseLimits "An offline box office sells only an unrestricted ticket type, and only while it is on sale.";
+    3 HouseSeats "The box office can sell house seats, and reserve seats until a date.";
+    3 CompanionSeats "Best available seats the companions of a wheelchair user in ordinary seats.";
+    3 LatestHoldEnding "A hold ID that was used twice reports how its latest hold ended.";
+    3 RejoiningQueue "A visitor who left the waiting room can join it again.";
+    3 AnySpelling "Names and codes match in any spelling, and a new voucher is stored under its folded code.";
+    3 ExtendedPolicies "A policy can require rotating codes, set a statement descriptor, and give travel times.";
+
+    // Release 0.3: prices and payments.
+    3 CorrectedPrices "New price lists use corrected discounts and rounding, and can have more kinds of fee.";
+    3 AbridgedPriceLists "Old versions of a price list are abridged to make room for new ones.";
+    3 PromoCodeUses "Holds and orders record their promo codes, so the uses of each code can be limited.";
+    3 QuotesFindSections "A quote for a category applies the rules that hold in all of its sections.";
+    3 AllInPrices "The catalogue reports prices that include fees and taxes.";
+    3 ChargeableAmounts "Refunds, resale prices and vouchers are multiples of the price list's step.";
+    3 VoucherSales "The sale of a voucher records its reference, and is refused for a cancelled event.";
+    3 FreeCheckout "An order that costs nothing needs no payment provider.";
+    3 SlowPayments "Seats stay held while a bank transfer or a debit is on its way.";
+    3 LateMoneyIsRefunded "Money that arrives for a closed payment is refunded instead of buying the seats again.";
+    3 PaymentDescriptions "The provider's page names the event and the purchase.";
+    3 PaymentRefusals "A provider's refusal to start a payment is recorded.";
+
+    // Release 0.3: after the sale.
+    3 Reversals "A refund reverses what was posted for its order, and the order records the money that is kept.";
+    3 NetOrderPrices "Prices and earnings show the money that still pays for an order's tickets.";
+    3 GoodwillRefunds "Staff can refund an amount without taking tickets back.";
+    3 TicketRefundDeadlines "Refund deadlines follow each ticket's own dates, and end with the event by default.";
+    3 ExcusedReturns "A return after a postponement keeps the other tickets' discounts, and can split a season ticket.";
+    3 RefundFailures "A failed refund is counted, and is dropped if its charge was lost in a dispute.";
+    3 OccupiedPlaces "A place whose holder has entered is not sold again after a refund.";
+    3 UnsoldLeaseTickets "Nobody is owed a refund for the tickets that an offline box office did not sell.";
+    3 ExchangesKeepTerms "An exchange carries the old tickets' discounts, fees and refund terms to the new order.";
+    3 QuotedDeals "An exchange can be bound to the amount that was quoted.";
+    3 ResaleLimits "A resale respects high demand, restricted ticket types and what the seller paid.";
+    3 ResalePremiums "What a buyer paid above face value is refunded with the ticket.";
+    3 DisputeSettlement "An open dispute blocks refunds by staff, and its result settles all money of the charge.";
+    3 SeasonDisputes "A dispute about a season ticket reaches all of its events.";
+    3 StoredInvoices "Invoices and credit notes are stored as they were issued.";
+    3 OrderHistory "An order reports its refunds and exchanges.";
+    3 OrderDetails "Partners can list a buyer's orders and read their details.";
+
+    // Release 0.3: contacts and notifications.
+    3 ContactDetails "A contact can have more fields.";
+    3 EmailChanges "Changes of an order's email address are counted, which ends the links sent to the old one.";
+    3 TicketNotifications "Notifications say which ticket was named or got a new code.";
+    3 DefaultReminders "An event with a waiting room or a sales window accepts requests for a reminder.";
+    3 DefaultEmails "A new event emails its buyers unless its policy says otherwise.";
+    3 RetryLists "A message that failed is stored and retried without delaying other orders.";
+}
+
+impl Feature {
+    /// The highest log level that this version knows.
+    pub const HIGHEST_LEVEL: u32 = match Feature::ALL.last() {
+        Some(newest) => newest.level(),
+        None => crate::bounds::FIRST_LEVEL,
+    };
+
+    /// Returns whether a log level has the feature. For a named feature, this compiles to one comparison.
+    #[inline(always)]
+    pub const fn is_active_at(self, level: u32) -> bool {
+        level >= self.level()
+    }
+}
