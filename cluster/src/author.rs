@@ -8,10 +8,10 @@ use bytes::Bytes;
 use prost::Message as _;
 use proto::log::v1::Byline;
 
-use crate::level::Level;
+use crate::level::{self, Level};
 
 /// The log level from which on entries may have bylines.
-pub const LEVEL: Level = 2;
+pub const LEVEL: Level = level::AUDIT_LOG;
 
 #[derive(Debug)]
 pub struct Author {

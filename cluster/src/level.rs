@@ -20,6 +20,16 @@ pub const FIRST: Level = 1;
 /// The highest level that this version knows.
 pub const HIGHEST: Level = 3;
 
+// The levels of the features that this crate implements. `actors` asserts that they match `domain::Feature`.
+#[doc(hidden)]
+pub const AUDIT_LOG: Level = 2;
+#[doc(hidden)]
+pub const MOVES: Level = 2;
+#[doc(hidden)]
+pub const SITES: Level = 2;
+#[doc(hidden)]
+pub const SCHEDULES: Level = 3;
+
 /// The first release of onsale that knows a level; for the levels of this version.
 pub const fn release(level: Level) -> &'static str {
     match level {

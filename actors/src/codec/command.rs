@@ -11,6 +11,7 @@ pub use crate::compat::in_codec_command::*;
 
 use std::sync::Arc;
 
+use domain::Feature;
 use domain::command::{
     ChangeHold, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
 };
@@ -41,7 +42,7 @@ pub struct Scratch {
 }
 
 /// The log level from which on holds may say what is wanted beside seats, and references of payments may be long.
-pub const SAYS_MORE: u8 = 2;
+pub const SAYS_MORE: u8 = Feature::PurchaseOptions.level() as u8;
 
 /// Seconds that fit in 32 bits as milliseconds.
 const TTL_MAX_S: u32 = u32::MAX / 1000;

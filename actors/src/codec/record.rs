@@ -11,6 +11,7 @@ pub use crate::compat::in_codec_record::*;
 
 use std::ops::Range;
 
+use domain::Feature;
 use domain::command::{Command, CommandKind, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::sale::{Touches, Upcoming};
@@ -35,7 +36,7 @@ const HAS_SPELLING: u8 = 32;
 const MARKS: u8 = HAS_PRINCIPAL | HAS_GIVEN_TTL | HAS_SPELLING;
 
 /// The log level from which on a record may have marks.
-const MARKS_LEVEL: u8 = 2;
+const MARKS_LEVEL: u8 = Feature::RecordMarks.level() as u8;
 
 /// What stands before a record's body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

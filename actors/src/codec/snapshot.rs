@@ -5,7 +5,7 @@ pub mod chapters;
 mod payments;
 
 use bytes::Bytes;
-use cluster::level::{self, Level};
+use cluster::level::Level;
 use domain::command::PaymentReference;
 use domain::hold::Hold;
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
@@ -16,7 +16,7 @@ use domain::sale::FIRST_LEVEL;
 use domain::state::{
     EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateFault, Watermark,
 };
-use domain::{FeedState, PricesState, Sale, SectionPlanes, TicketCodes};
+use domain::{Feature, FeedState, PricesState, Sale, SectionPlanes, TicketCodes};
 use proto::log::v1 as log;
 
 use super::{Fields, rules, venue, waiting_room};
@@ -44,9 +44,10 @@ pub enum Unreadable {
 /// The state of a sale as a snapshot of a group with this log level holds it.
 pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = log::SaleSnapshot::default();
-    match level {
-        ..=level::FIRST => snapshot.contents = Some(to_proto(state)),
-        _ => snapshot.chapters = chapters::write(state),
+    if Feature::SnapshotChapters.is_active_at(level) {
+        snapshot.chapters = chapters::write(state);
+    } else {
+        snapshot.contents = Some(to_proto(state));
     }
     snapshot
 }

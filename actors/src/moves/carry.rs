@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::map::{MOVES_LEVEL, MOVES_MAX, MapRejection, Move, MoveStage, SaleState, Stay};
+use cluster::map::{MOVES_MAX, MapRejection, Move, MoveStage, SaleState, Stay};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
+use domain::Feature;
 use domain::ids::SaleId;
 use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
@@ -62,7 +63,7 @@ impl Mover {
         let map = self.road.map();
         let stay = map.stay(sale.0).ok_or(MoveFailure::UnknownSale)?;
         let from = stay.group;
-        if map.log_level() < MOVES_LEVEL {
+        if !Feature::Moves.is_active_at(map.log_level()) {
             return Err(refused("the cluster's upgrade is not finished"));
         } else if map
             .sales

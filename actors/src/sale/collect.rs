@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use cluster::group::Proposed;
-use cluster::level::Level;
+use domain::Feature;
 use domain::command::{Command, Request, Seats};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::rejection::Rejection;
@@ -39,9 +39,6 @@ struct Batch {
     frees: bool,
     takes: usize,
 }
-
-/// The log level from which on the log may hold documents.
-const DOCUMENTS_LEVEL: Level = 2;
 
 /// Commands that make a batch worth a place behind others under way.
 const PARTIAL_COMMANDS_MIN: usize = 128;
@@ -312,7 +309,7 @@ impl Owner {
             mut caller,
         } = import;
         let refused = match &self.state {
-            _ if self.term.is_none() || self.level.get() < DOCUMENTS_LEVEL => {
+            _ if self.term.is_none() || !Feature::Documents.is_active_at(self.level.get()) => {
                 Some(FailureReason::NoLeader)
             }
             State::Frozen(_) => Some(FailureReason::SaleFrozen),

@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use cluster::group::Group;
 use cluster::types::Term;
-use domain::Sale;
 use domain::change::Change;
 use domain::ids::{Revision, SaleId};
+use domain::{Feature, Sale};
 use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -31,7 +31,6 @@ use crate::calls::Calls;
 use crate::clock::Clock;
 use crate::codec::answer::FailureReason;
 use crate::codec::command::Scratch;
-use crate::codec::record::SPELLING_LEVEL;
 use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::FeedSender;
@@ -207,7 +206,7 @@ impl Owner {
 
     /// Uses the group's level, because the sale adopts a new one only with its next command.
     pub(super) fn may_respell(&self) -> bool {
-        self.level.get() >= u32::from(SPELLING_LEVEL)
+        Feature::AnySpelling.is_active_at(self.level.get())
     }
 
     /// Commands left the queue whose length `SaleHandle::submit` bounds.

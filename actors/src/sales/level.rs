@@ -4,7 +4,18 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use cluster::level::{FIRST, Level};
+use cluster::level::{self, FIRST, Level};
+use domain::Feature;
+
+// `cluster` cannot depend on `domain`, so it repeats the levels that it needs.
+const _: () = {
+    assert!(FIRST == domain::sale::FIRST_LEVEL);
+    assert!(level::HIGHEST == Feature::HIGHEST_LEVEL);
+    assert!(level::AUDIT_LOG == Feature::AuditLog.level());
+    assert!(level::MOVES == Feature::Moves.level());
+    assert!(level::SITES == Feature::Sites.level());
+    assert!(level::SCHEDULES == Feature::Schedules.level());
+};
 
 /// Only rises. A sale that reads it early proposes nothing too soon: what it proposes then comes behind the
 /// entry that raised it.

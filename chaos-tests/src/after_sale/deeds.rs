@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use domain::Feature;
 use domain::after_sale::Deal;
 use domain::check_in::Scan;
 use domain::command::{
@@ -44,7 +45,7 @@ impl House {
             88..95 => self.box_office(),
             95..97 => self.change_policy(),
             97..100 => self.take_back(at),
-            _ if self.sale.level() < 3 => {}
+            _ if !self.sale.has(Feature::Reversals) => {}
             100..103 => self.goodwill(at),
             103..105 => self.void(at),
             105..109 => self.refund_outside(),
@@ -63,7 +64,7 @@ impl House {
             .join("\n")
             .replace("80, fee = 1", &self.percent.to_string());
         let mut policy = services::policy(&text).expect("is sound");
-        if self.sale.level() >= 3 {
+        if self.sale.has(Feature::SlowPayments) {
             policy.slow_payment_ms = 300_000;
         }
         self.serve(Service::SetPolicy {
@@ -185,7 +186,7 @@ impl House {
                 true,
             );
             self.tickets[at].is_good = false;
-            if self.sale.level() >= 3 {
+            if self.sale.has(Feature::ExchangesKeepTerms) {
                 // The new order keeps the refund terms of the old one.
                 let percent = self.tickets[at].percent;
                 let new = self

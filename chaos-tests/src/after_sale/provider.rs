@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use domain::Feature;
 use domain::after_sale::Source;
 use domain::command::{Command, PaymentNote, PaymentReference, Service};
 use domain::ids::OrderId;
@@ -201,7 +202,7 @@ impl House {
                 ..
             } = due
             {
-                if self.sale.level() >= 3 && self.draw.random_bool(0.1) {
+                if self.sale.has(Feature::RefundFailures) && self.draw.random_bool(0.1) {
                     let (charge, reason, request_id) = (*charge(), "too old".into(), String::new());
                     self.tell(
                         Service::StopRefund {

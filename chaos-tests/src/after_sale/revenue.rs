@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use domain::Feature;
 use domain::sale::RevenueItem::{self, *};
 
 use super::House;
@@ -43,6 +44,9 @@ impl House {
             self.expect("the revenue of the past", before(end_ms), reported);
         }
         let now_ms = self.sale.now_ms();
-        self.reported = (self.sale.level() >= 3).then(|| (now_ms, before(now_ms)));
+        self.reported = self
+            .sale
+            .has(Feature::Reversals)
+            .then(|| (now_ms, before(now_ms)));
     }
 }

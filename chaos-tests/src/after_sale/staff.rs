@@ -1,5 +1,6 @@
 //! Refunds, cancellations and payouts by staff, each with what the naive list expects of it.
 
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::OrderId;
 use rand::RngExt as _;
@@ -13,7 +14,7 @@ impl House {
             .tickets
             .iter()
             .filter(|it| it.is_good && it.ticket.order == order);
-        if self.sale.level() >= 3 && good.count() == 1 {
+        if self.sale.has(Feature::ResalePremiums) && good.count() == 1 {
             self.sale.premium(order)
         } else {
             0
@@ -27,7 +28,7 @@ impl House {
             order,
             places: vec![place],
         };
-        let is_blocked = self.sale.level() >= 3 && self.is_disputed(order);
+        let is_blocked = self.sale.has(Feature::DisputeSettlement) && self.is_disputed(order);
         let is_allowed = known.is_good && !self.is_leased(order) && !is_blocked;
         self.refund(
             at,

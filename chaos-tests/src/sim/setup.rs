@@ -12,6 +12,7 @@ use actors::codec::answer::{Answer, decode};
 use actors::codec::record;
 use bytes::Bytes;
 use cluster::types::GroupId;
+use domain::Feature;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use domain::rejection::Rejection;
@@ -38,8 +39,6 @@ const FIRST: u64 = 1;
 /// Keys of the setup, apart from the buyers'.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
-/// The log level from which a sale can have every price list and policy.
-const TERMS_LEVEL: u32 = 3;
 const THEATRE_ROWS: usize = 30;
 
 /// Returns the partners' keys.
@@ -180,7 +179,8 @@ fn put_terms(
         let put = put();
         world.answer(FIRST, STEP_LIMIT, move |hands| async move {
             // Founders raise the level as soon as they have heard of one another.
-            let may_have_prices = hands.cluster.map().log_level() >= TERMS_LEVEL;
+            let may_have_prices =
+                Feature::CorrectedPrices.is_active_at(hands.cluster.map().log_level());
             let key = shop::key(0, PRICES_KEYS + ((put.kind() as u64) << 24) + sale);
             may_have_prices
                 && matches!(

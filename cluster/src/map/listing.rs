@@ -5,6 +5,7 @@ use std::sync::Arc;
 use proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
+use crate::level;
 
 /// A sale's entry in the catalogue. Versions of the map share it.
 #[derive(Clone, Debug, PartialEq)]
@@ -16,7 +17,7 @@ impl Eq for Listing {}
 impl Map {
     /// Stores a listing, and makes its time zone the sale's.
     pub(super) fn change_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
-        if self.log_level() >= 3
+        if self.log_level() >= level::SCHEDULES
             && !put.zone.is_empty()
             && let Some(sale) = self.sales.get_mut(&put.sale_id)
         {

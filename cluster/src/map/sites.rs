@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use proto::log::v1 as pb;
 
 use super::{Map, MapRejection, NodeEntry, NodeState};
-use crate::level::Level;
+use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId, Term};
 
 /// Bytes of the name of a site or a zone.
@@ -42,7 +42,7 @@ pub struct Expelled {
 
 impl Description {
     /// The log level from which on nodes are described and may stand by.
-    pub const LEVEL: Level = 2;
+    pub const LEVEL: Level = level::SITES;
 
     pub fn put(&self, node_id: NodeId) -> pb::DescribeNode {
         pb::DescribeNode {

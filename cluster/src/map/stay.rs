@@ -6,11 +6,11 @@ use proto::cluster::v1::{Inventory, ListedSale};
 use proto::log::v1 as pb;
 
 use super::{Map, MapRejection, SaleState};
-use crate::level::Level;
+use crate::level::{self, Level};
 use crate::types::GroupId;
 
 /// The log level from which on sales can be moved.
-pub const MOVES_LEVEL: Level = 2;
+pub const MOVES_LEVEL: Level = level::MOVES;
 
 /// The low bits of a sale's log index: its place in its group's log. Above them stands the move that brought the sale
 /// to that group, so that the index never goes back.

@@ -12,6 +12,7 @@ use cluster::author;
 use cluster::map::Map;
 use cluster::node::MapFailure;
 use cluster::types::{GroupId, ROOT_GROUP};
+use domain::Feature;
 use futures::TryStreamExt as _;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -95,7 +96,7 @@ impl Admin {
     /// Writes an entry that holds nothing but the byline of the present call.
     pub async fn record_call(&self) -> Result<(), MapFailure> {
         let cluster = &self.parts.cluster;
-        if cluster.map().log_level() >= author::LEVEL {
+        if Feature::AuditLog.is_active_at(cluster.map().log_level()) {
             let nothing = Change::ExtendTrail(ExtendTrail::default());
             cluster.change_map(nothing).await?;
         }
@@ -108,7 +109,7 @@ impl Admin {
         credentials: &(String, String),
         query: Query,
     ) -> Answer<Page> {
-        self.must_have_reached(author::LEVEL)?;
+        self.require_feature(Feature::AuditLog)?;
         let map = self.parts.cluster.map();
         if let (Some(event_id), Some(organiser)) = (query.event_id, &by.organiser) {
             self.must_be_of(event_id, organiser)?;
@@ -152,7 +153,7 @@ impl Admin {
 
     /// Signs the head of the cluster's trail, once that seals everything that was acknowledged before the call.
     pub async fn checkpoint(&self, credentials: &(String, String)) -> Answer<Signed> {
-        self.must_have_reached(author::LEVEL)?;
+        self.require_feature(Feature::AuditLog)?;
         let signer = self.audit_signer().await?;
         let map = self.parts.cluster.map();
         let mut size = 0;
@@ -175,7 +176,7 @@ impl Admin {
     /// Writes the heads of a group's trails into the cluster's, as far as they have grown. A frozen sale keeps its
     /// earlier seals.
     pub async fn seal_trails(&self, group: GroupId) -> Answer<Sealed> {
-        self.must_have_reached(author::LEVEL)?;
+        self.require_feature(Feature::AuditLog)?;
         let cluster = &self.parts.cluster;
         let trails = self.trails(group, AuditScope::Unfrozen, |_| true).await?;
         if group != ROOT_GROUP {
@@ -192,7 +193,7 @@ impl Admin {
     }
 
     pub async fn audit_lines(&self, asked: Lines) -> Answer<String> {
-        self.must_have_reached(author::LEVEL)?;
+        self.require_feature(Feature::AuditLog)?;
         let name = asked.trail.as_deref().unwrap_or(CLUSTER);
         let trail = match event_of(name) {
             Some(event_id) => {

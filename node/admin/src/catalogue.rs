@@ -1,7 +1,7 @@
 //! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
 
-use cluster::level::Level;
 use cluster::map::SaleEntry;
+use domain::Feature;
 use domain::venue::SectionPlan;
 use onsale_api::listing::Listing;
 use onsale_api::operation::{Answer, Operator};
@@ -17,11 +17,6 @@ use proto::log::v1::map_change::Change;
 use crate::Admin;
 use crate::ledger::apart;
 use crate::refusals::map_failed;
-
-/// Older versions know no listings.
-const LEVEL: Level = 2;
-/// Older versions would drop display names. They have no uploads either.
-const NAMES_LEVEL: Level = 3;
 
 impl Admin {
     pub async fn search_catalogue(
@@ -68,9 +63,9 @@ impl Admin {
 
     pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
         let entry = self.entry(put.sale_id)?;
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Listings)?;
         if put.texts.iter().any(|text| !text.names.is_empty()) {
-            self.must_have_reached(NAMES_LEVEL)?;
+            self.require_feature(Feature::Branding)?;
         }
         self.check_pictures(&put, &entry.organiser)?;
         // Writing back a listing that was read must not turn an inferred zone into a chosen one.

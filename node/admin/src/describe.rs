@@ -1,8 +1,8 @@
 //! Changing what people read of an event, and deleting one that nobody has anything of.
 
 use cluster::group::Proposed;
-use cluster::level::Level;
 use cluster::map::SaleEntry;
+use domain::Feature;
 use domain::ids::SaleId;
 use domain::rejection::Phase;
 use onsale_api::operation::Answer;
@@ -14,9 +14,6 @@ use proto::log::v1::map_change::Change;
 use crate::Admin;
 use crate::moves::moving;
 use crate::refusals::map_failed;
-
-/// Older versions know neither of the two changes.
-pub(crate) const LEVEL: Level = 2;
 
 impl Admin {
     /// Stores an event's description. Unless `sets_zone`, the map keeps its time zone, which a listing may have changed.
@@ -31,7 +28,7 @@ impl Admin {
 
     /// First its group forgets the sale, then the map: a deletion that broke off is finished by repeating it.
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::EventEditing)?;
         let (cluster, sales) = (&self.parts.cluster, &self.parts.place.sales);
         let stay = cluster.map().stay(event_id);
         let stay = stay.ok_or_else(|| Problem::unknown_event(event_id))?;

@@ -4,6 +4,7 @@
 use actors::calls::one_answer;
 use actors::codec::document;
 use cluster::level::{self, Level};
+use domain::Feature;
 use domain::command::Request;
 use domain::rules::SaleRules;
 use onsale_api::operation::Answer;
@@ -13,12 +14,6 @@ use tokio::time::Instant;
 
 use crate::Admin;
 use crate::commands::{ANSWER_GRACE, Carried, TRY_LIMIT, carried};
-
-/// The log level of documents.
-const DOCUMENTS_LEVEL: Level = 2;
-
-/// That of buyers whose keys all partners share.
-const SHARED_BUYERS_LEVEL: Level = 2;
 
 /// Bytes of an entry beside its document.
 const AROUND_BYTES: usize = 128;
@@ -30,7 +25,7 @@ impl Admin {
         event_id: u64,
         request: &Request<'_>,
     ) -> Answer<Carried> {
-        self.must_have_reached(DOCUMENTS_LEVEL)?;
+        self.require_feature(Feature::Documents)?;
         let handle = self.leading_replica(event_id)?;
         let too_long = |_| {
             Problem::new(
@@ -57,9 +52,20 @@ impl Admin {
     /// Refuses rules that older versions of onsale would pass over.
     pub(crate) fn must_know(&self, rules: &SaleRules) -> Result<(), Problem> {
         match rules.shared_buyers {
-            true => self.must_have_reached(SHARED_BUYERS_LEVEL),
+            true => self.require_feature(Feature::BuyersPerPartner),
             false => Ok(()),
         }
+    }
+
+    /// Returns whether the cluster's log level has a feature.
+    pub(crate) fn has_feature(&self, feature: Feature) -> bool {
+        feature.is_active_at(self.parts.cluster.map().log_level())
+    }
+
+    /// Refuses a feature until the upgrade that brings it is finished.
+    #[doc(hidden)]
+    pub fn require_feature(&self, feature: Feature) -> Result<(), Problem> {
+        self.must_have_reached(feature.level())
     }
 
     /// Refuses what older versions of onsale cannot read, as long as a node may go back to one.

@@ -13,6 +13,7 @@ use cluster::group::Proposed;
 use cluster::map::{Map, MapRejection, SaleEntry, SaleState};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
+use domain::Feature;
 use domain::command::Command;
 use domain::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_api::operation::{Answer, NewEvent};
@@ -35,7 +36,7 @@ const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
 
 impl Admin {
     pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
-        if let Err(unfinished) = self.must_have_reached(crate::schedule::LEVEL) {
+        if let Err(unfinished) = self.require_feature(Feature::Schedules) {
             event.details.offset.clear();
             if event.details != log::SaleDetails::default() {
                 return Err(unfinished.into());

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use cluster::level::Level;
 use cluster::map::{Map, MapRejection, RELEASES_MAX};
 use cluster::node::MapFailure;
+use domain::Feature;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetRelease;
@@ -16,8 +16,6 @@ use ring::rand::{SecureRandom as _, SystemRandom};
 use crate::Admin;
 use crate::refusals::map_failed;
 
-/// Older versions know no releases.
-const LEVEL: Level = 2;
 /// A step that was made from an old copy of the map is made again, once the copy has moved on.
 const ATTEMPTS: usize = 3;
 const CATCH_UP_MAX: Duration = Duration::from_secs(2);
@@ -57,7 +55,7 @@ impl Admin {
     }
 
     pub async fn set_release(&self, asked: SetRelease) -> Answer<ReleaseList> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::FeatureFlags)?;
         let cluster = &self.parts.cluster;
         for _ in 0..ATTEMPTS {
             let map = cluster.map();

@@ -1,6 +1,7 @@
 //! The partner for which a clerk sells who has no other. It has no keys, so it sells only at the counter.
 
 use cluster::map::Partner;
+use domain::Feature;
 use domain::ids::{ChannelId, PartnerId};
 use onsale_api::operation::{Answer, Operator};
 use proto::log::v1::map_change::Change;
@@ -9,7 +10,6 @@ use crate::Admin;
 use crate::commands::NO_CHANNEL;
 use crate::refusals::map_failed;
 
-const LEVEL: cluster::level::Level = 3;
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
 pub(crate) const SELLER: (PartnerId, ChannelId) = (domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
 
@@ -25,8 +25,9 @@ impl Admin {
     /// Returns `None` during an upgrade, or if another partner has the ID.
     pub(crate) fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
         let (map, own) = (self.parts.cluster.map(), partner());
-        (map.log_level() >= LEVEL && map.partners.get(&own.id).is_none_or(|known| *known == own))
-            .then_some(SELLER)
+        (Feature::HouseBoxOffice.is_active_at(map.log_level())
+            && map.partners.get(&own.id).is_none_or(|known| *known == own))
+        .then_some(SELLER)
     }
 
     /// Adds the partner before its first sale, so that reports can name it.

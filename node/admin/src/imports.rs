@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use domain::Sale;
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
@@ -18,7 +18,6 @@ use onsale_imports::{
 use crate::refusals::map_failed;
 use crate::{Admin, shop};
 
-const LEVEL: cluster::level::Level = 3;
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
 impl Admin {
@@ -43,7 +42,7 @@ impl Admin {
         query: ImportQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Imports)?;
         // Before the file is read, because a client waits for a long import by repeating its request.
         self.report(event_id, |sale, _| sale.check_no_import())
             .await?

@@ -1,6 +1,6 @@
 //! Invitations: certificates that wait, sealed, for the node they are for.
 
-use cluster::level::Level;
+use domain::Feature;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use proto::log::v1::map_change::Change;
@@ -9,13 +9,11 @@ use proto::log::v1::{PutInvitation, TakeInvitation};
 use crate::Admin;
 use crate::refusals::map_failed;
 
-/// Older versions know none.
-const LEVEL: Level = 2;
 const LIFE_MS: u64 = 3_600_000;
 
 impl Admin {
     pub async fn keep_invitation(&self, (id, sealed): (String, Vec<u8>)) -> Answer<()> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Invitations)?;
         let made_at_ms = self.now_ms();
         let put = PutInvitation {
             id,

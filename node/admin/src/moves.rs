@@ -1,8 +1,9 @@
 //! Moving an event to another group, for operators.
 
 use actors::moves::{MoveFailure, Moved};
-use cluster::map::{MOVES_LEVEL, Move, MoveStage};
+use cluster::map::{Move, MoveStage};
 use cluster::types::{GroupId, ROOT_GROUP};
+use domain::Feature;
 use domain::ids::SaleId;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -14,7 +15,7 @@ use crate::refusals::map_failed;
 impl Admin {
     /// An event that is in the group already stays there, so the call can be repeated.
     pub async fn move_event(&self, event_id: u64, to: GroupId) -> Answer<responses::Moved> {
-        self.must_have_reached(MOVES_LEVEL)?;
+        self.require_feature(Feature::Moves)?;
         self.check_group(to)?;
         if to == ROOT_GROUP {
             let why = "group: the root group cannot hold events. Choose another from `onsale ctl \

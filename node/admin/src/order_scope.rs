@@ -3,18 +3,15 @@
 //! The HTTP layer calls `must_handle` for every path that refers to orders. Lists filter by `confined_to` and
 //! `hides_lease`.
 
-use domain::Sale;
 use domain::ids::{HoldId, OrderId, PartnerId};
 use domain::policy::SellerKind;
 use domain::rejection::Rejection;
+use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 
 use crate::Admin;
 use crate::commands::OPERATOR;
-
-/// The log level from which a key can state its scope. Before that, a venue could not exempt its own box office.
-pub(crate) const LEVEL: cluster::level::Level = 3;
 
 /// What a request reads or changes.
 #[derive(Clone, Copy, Debug)]
@@ -82,11 +79,11 @@ impl Admin {
                 .and_then(|key| key.access.as_ref()?.all_orders);
             OrderScope {
                 partner: by.sells_as.map_or(OPERATOR, |(partner, _)| partner),
-                all_orders: if map.log_level() < LEVEL {
-                    Some(true)
-                } else {
+                all_orders: if Feature::OrderScope.is_active_at(map.log_level()) {
                     stated
                         .or((by.sells_as == Some(crate::house_box_office::SELLER)).then_some(true))
+                } else {
+                    Some(true)
                 },
             }
         })

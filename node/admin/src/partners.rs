@@ -2,10 +2,10 @@
 
 use actors::sale::ReadFailure;
 use cluster::author;
-use cluster::level::Level;
 use cluster::map::{ApiKey, MapRejection, Partner, Trail};
 use cluster::node::MapFailure;
 use cluster::types::ROOT_GROUP;
+use domain::Feature;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, KeyToMake, Operator, Refusal};
@@ -26,10 +26,7 @@ use crate::ledger::apart;
 use crate::login::not_looked;
 use crate::refusals::map_failed;
 use crate::usernames::{self, organiser_of};
-use crate::{Admin, house_box_office, order_scope, shop};
-
-/// Older versions know partners and operators only.
-const LEVEL: Level = 2;
+use crate::{Admin, house_box_office, shop};
 
 impl Admin {
     pub fn list_partners(&self) -> PartnerList {
@@ -160,7 +157,7 @@ impl Admin {
         }
         self.must_not_outlive(by, until_ms)?;
         if all_orders.is_some() {
-            self.must_have_reached(order_scope::LEVEL)?;
+            self.require_feature(Feature::OrderScope)?;
         }
         let plain = from_ms == 0
             && until_ms == 0
@@ -185,7 +182,7 @@ impl Admin {
         let earlier = self.key_added_with(by, call).await?;
         let (put, text) = match (person, access) {
             (Some(person), Some(access)) => {
-                self.must_have_reached(LEVEL)?;
+                self.require_feature(Feature::Roles)?;
                 let key_id = match &earlier {
                     Some(key_id) if username::bare(key_id) == person.name => key_id.clone(),
                     _ => usernames::new_id(&self.parts.cluster.map(), &person.name, &organiser)?,
@@ -211,7 +208,7 @@ impl Admin {
             }
             (_, access) => {
                 if access.is_some() {
-                    self.must_have_reached(LEVEL)?;
+                    self.require_feature(Feature::Roles)?;
                 }
                 let put = PutKey {
                     key_id: made.key_id,

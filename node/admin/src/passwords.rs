@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use cluster::author::{self, Author};
 use cluster::map::ApiKey;
+use domain::Feature;
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::team::{ForgotPassword, SetPassword, TeamMember};
@@ -15,7 +16,7 @@ use proto::log::v1::Byline;
 
 use crate::login::{Token, not_looked};
 use crate::partners::roles_of;
-use crate::team::{LEVEL, member, salt};
+use crate::team::{member, salt};
 use crate::{Admin, usernames};
 
 const LOG_TARGET: &str = "onsale::access::password";
@@ -43,7 +44,7 @@ impl Admin {
         request: SetPassword,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Team)?;
         if !password::LEN.contains(&request.new_password.chars().count()) {
             let (least, most) = password::LEN.into_inner();
             return Err(Problem::bad_request(format!(
@@ -119,7 +120,7 @@ impl Admin {
 
     /// Emails a link to each account with this address. It does not wait, so its timing reveals no account.
     pub fn forgot_password(self: Arc<Self>, request: ForgotPassword) -> Result<(), Problem> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Team)?;
         let map = self.parts.cluster.map();
         for key_id in usernames::candidates(&map, &request.email) {
             let is_open = |key: &&ApiKey| match member(key) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use actors::codec::answer::Answer as Decided;
 use actors::codec::record;
-use cluster::level::Level;
+use domain::Feature;
 use domain::command::{Command, PaymentReference, Request};
 use domain::ids::{IdempotencyKey, OrderId, SaleId};
 use domain::rejection::Rejection;
@@ -20,9 +20,6 @@ use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR, carried, too_long};
 
 const LOG_TARGET: &str = "onsale::serve::admin::payments";
-
-/// Older versions know no payments.
-pub(crate) const LEVEL: Level = 2;
 
 /// What providers send has no key: told again, it changes nothing.
 const NO_KEY: IdempotencyKey = IdempotencyKey(0);
@@ -102,7 +99,8 @@ impl Admin {
             return Box::pin(self.keep_strays(payment, &commands)).await;
         }
         // Until an upgrade is finished, the sale records what the older release would.
-        let level = self.parts.cluster.map().log_level().max(LEVEL);
+        let reached = self.parts.cluster.map().log_level();
+        let level = reached.max(Feature::Payments.level());
         for command in commands.into_iter().filter(|it| it.level() <= level) {
             self.record_update(payment.event, command).await.inspect_err(|problem| {
                 tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use cluster::map::SaleEntry;
+use domain::Feature;
 use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
@@ -74,12 +75,11 @@ impl Admin {
         let read = self.parse(event_id, read).await?;
         let mut policy =
             read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
-        if policy.is_rotating_only
-            || policy.slow_payment_ms > 0
-            || policy.bank_transfer.is_some()
-            || !policy.statement_descriptor.is_empty()
-        {
-            self.must_have_reached(3)?;
+        if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
+            self.require_feature(Feature::SlowPayments)?;
+        }
+        if policy.is_rotating_only || !policy.statement_descriptor.is_empty() {
+            self.require_feature(Feature::ExtendedPolicies)?;
         }
         // Only an event from log level 3 has a default email to turn off.
         let has_default = self
@@ -92,7 +92,7 @@ impl Admin {
             .as_ref()
             .is_some_and(|line| line.has_added_fields())
         {
-            self.must_have_reached(3)?;
+            self.require_feature(Feature::ExtendedPolicies)?;
         }
         let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);

@@ -6,7 +6,7 @@ use domain::command::Command;
 use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::rejection::Rejection;
-use domain::{Earned, Earnings, PriceList as Kept};
+use domain::{Earned, Earnings, Feature, PriceList as Kept};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
@@ -58,7 +58,7 @@ impl Admin {
 
     /// Returns whether new lists get the corrected arithmetic, which all nodes must know first.
     pub(crate) fn corrects_prices(&self) -> bool {
-        self.parts.cluster.map().log_level() >= 3
+        self.has_feature(Feature::CorrectedPrices)
     }
 
     /// Works out what the price list says for the event as it is now.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use actors::SaleHandle;
 use cluster::node::Indexes;
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
 use domain::vault::{Envelope, Purpose, Reading};
@@ -26,9 +27,6 @@ use crate::commands::TRY_LIMIT;
 /// The longest wait of an erasure for a move: more than the default of `sale.move_keep_s`, less than a call may take.
 const MOVE_LIMIT: Duration = Duration::from_secs(20);
 const MOVE_LOOK: Duration = Duration::from_millis(100);
-
-/// Older versions know no personal data.
-const LEVEL: cluster::level::Level = 2;
 
 fn problem(failure: SearchFailure) -> Problem {
     match failure {
@@ -76,7 +74,7 @@ impl Admin {
         partner: PartnerId,
         person: &Person,
     ) -> Answer<Arc<Envelope>> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::PersonalData)?;
         self.master_of(&self.leading_replica(event_id)?).await?;
         let sealed = privacy_search::seal(
             Arc::clone(&self.parts.place) as _,
@@ -224,7 +222,7 @@ impl Admin {
     }
 
     async fn findings(&self, by: &Operator, query: &SubjectQuery) -> Answer<Findings> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::PersonalData)?;
         let (place, until) = (Arc::clone(&self.parts.place), Instant::now() + TRY_LIMIT);
         let search = Search::new(
             place,

@@ -9,7 +9,7 @@ use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
 use domain::rejection::Rejection;
-use domain::{PriceList, Sale};
+use domain::{Feature, PriceList, Sale};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
@@ -23,8 +23,6 @@ use units::text::{find, fold};
 use crate::Admin;
 use crate::ledger::apart;
 use crate::reports::LOOKED_AT;
-
-const LEVEL: cluster::level::Level = 3;
 
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
 pub(crate) struct Editing {
@@ -184,7 +182,7 @@ impl Admin {
         event_id: u64,
         (kind, typed): (TargetKind, &str),
     ) -> Answer<Editing> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::PromoCodeUses)?;
         let (prices, added) = self.report(event_id, codes_of).await??;
         let mut ids: Vec<&str> = match kind {
             TargetKind::Rule => prices.list.limits.iter().map(|it| &*it.id).collect(),

@@ -7,10 +7,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use cluster::map::{SaleEntry, SaleState};
-use domain::Purpose;
 use domain::change::SeatState;
 use domain::ids::{Revision, SaleId};
 use domain::rules::SaleRules;
+use domain::{Feature, Purpose};
 use futures::{StreamExt as _, stream};
 use onsale_api::operation::{Answer, Dump, Layout, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -90,7 +90,7 @@ impl Admin {
             .get(&sale.sale_id)
             .and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
-        let has_zone = zone.is_some() || self.parts.cluster.map().log_level() >= 3;
+        let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use cluster::map::{MOVES_LEVEL, Map};
+use cluster::map::Map;
 use cluster::types::GroupId;
-use domain::SaleImage;
 use domain::ids::SaleId;
+use domain::{Feature, SaleImage};
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Reapply;
@@ -21,7 +21,7 @@ use crate::Admin;
 
 impl Admin {
     pub async fn reapply(&self, event_id: u64, ask: Reapply) -> Answer<Reapplied> {
-        self.must_have_reached(MOVES_LEVEL)?;
+        self.require_feature(Feature::Moves)?;
         self.leading_replica(event_id)?;
         let (image, is_dry_run) = (
             self.report(event_id, |sale, _| sale.image()).await?,

@@ -12,7 +12,7 @@ use domain::order::{Order, OrderState};
 use domain::rejection::Rejection;
 use domain::venue::SectionPlan;
 use domain::waiting_room::Token;
-use domain::{ChargeName, Money};
+use domain::{ChargeName, Feature, Money};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Acknowledged, Lost};
@@ -134,7 +134,7 @@ impl Admin {
     ) -> Answer<()> {
         let (hold, order) = (lost.hold, lost.order);
         if lost.wishes.is_some() || lost.payment.is_long() {
-            self.must_have_reached(2)?;
+            self.require_feature(Feature::PurchaseOptions)?;
         }
         let awaited = self.report(event_id, move |sale, _| sale.payment(order).is_some());
         let is_awaited = awaited.await? && lost.provider.is_some();

@@ -6,12 +6,12 @@
 use std::sync::Arc;
 
 use cluster::map::SaleEntry;
-use domain::Sale;
 use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::policy::Policy;
 use domain::rejection::Rejection;
+use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::{self, Details};
 use onsale_api::problem::{Problem, Reason};
@@ -23,8 +23,8 @@ use proto::log::v1::{Rescheduling, SaleDetails};
 use serde_json::Value;
 use units::text::same_in_order;
 
+use crate::Admin;
 use crate::after_sale::step;
-use crate::{Admin, describe, schedule};
 
 /// How long buyers can ask for a refund if the event has no start ahead of it.
 const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
@@ -65,10 +65,10 @@ impl Admin {
         change: EventChange,
     ) -> Answer<ChangedEvent> {
         let has_details = change.details != Details::default();
-        self.must_have_reached(if has_details {
-            schedule::LEVEL
+        self.require_feature(if has_details {
+            Feature::Schedules
         } else {
-            describe::LEVEL
+            Feature::EventEditing
         })?;
         // Its creation is finished by repeating it as it was.
         self.must_be_finished(event_id).await?;
@@ -165,7 +165,7 @@ impl Admin {
                     .into(),
             );
         }
-        let keeps_details = self.must_have_reached(schedule::LEVEL).is_ok();
+        let keeps_details = self.has_feature(Feature::Schedules);
         if !keeps_details {
             new.details = SaleDetails::default();
         } else if let Some(moved) = moved {

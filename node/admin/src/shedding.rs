@@ -1,6 +1,6 @@
 //! Manual overrides of shedding and breakers. They stand in the cluster map, which every node follows.
 
-use cluster::level::Level;
+use domain::Feature;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{BreakerList, BreakerView, Shedding};
@@ -12,9 +12,6 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::refusals::map_failed;
-
-/// Older versions know no brakes.
-const LEVEL: Level = 2;
 
 impl Admin {
     pub fn read_shedding(&self) -> Shedding {
@@ -78,7 +75,7 @@ impl Admin {
     }
 
     async fn put_brake(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::LoadShedding)?;
         let set_at_ms = self.now_ms();
         let change = Change::PutBrake(PutBrake {
             breaker,

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::sso::{
@@ -20,7 +21,7 @@ use proto::log::v1::map_change::Change;
 
 use crate::ledger::apart;
 use crate::login::Token;
-use crate::team::{LEVEL, console_url, member, organisers, salt, served_by};
+use crate::team::{console_url, member, organisers, salt, served_by};
 use crate::uploads::organiser;
 use crate::{Admin, usernames};
 
@@ -68,7 +69,7 @@ impl Admin {
         named: Option<String>,
         request: Option<SetIdentityProvider>,
     ) -> Answer<()> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Team)?;
         let owner = organiser(named, by)?.unwrap_or_default();
         // The provider can sign in as any member, for as long as it is set up.
         self.must_not_outlive(by, 0).map_err(|problem| {
@@ -241,7 +242,7 @@ impl Admin {
         request: &StartSignOn,
         secret: String,
     ) -> Result<(Client, Attempt), Problem> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Team)?;
         let redirect_uri = format!(
             "{}/sso/callback",
             self.console_url(console_url(&request.console_url)?)

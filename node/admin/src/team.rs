@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use cluster::level::Level;
 use cluster::map::{ApiKey, Map};
+use domain::Feature;
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator, Refusal};
@@ -23,7 +23,6 @@ use crate::notifications::StaffEmail;
 use crate::partners::roles_of;
 use crate::usernames::{self, organiser_of};
 
-pub(crate) const LEVEL: Level = 3;
 const INVITATION_MS: u64 = 7 * 24 * 3_600_000;
 const RESET_MS: u64 = 3_600_000;
 /// The map is copied for each change, so one organiser must not make it large.
@@ -91,7 +90,7 @@ impl Admin {
         call: IdempotencyKey,
         request: InviteMember,
     ) -> Answer<MemberLink> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Team)?;
         let named = request.organiser.map(|name| name.trim().to_owned());
         let organiser = crate::uploads::organiser(named, by)?.unwrap_or_default();
         let name = team::username(&request.email)?;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use domain::Feature;
 use domain::after_sale::EventStatus;
 use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, EventChange, Operator};
@@ -12,7 +13,7 @@ use onsale_api::terms::{
 };
 
 use crate::after_sale::step;
-use crate::{Admin, schedule, shop};
+use crate::{Admin, shop};
 
 impl Admin {
     pub async fn terms(&self, event_id: u64) -> Answer<Terms> {
@@ -73,7 +74,7 @@ impl Admin {
         draft.check()?;
         let sets_window = draft.window != Details::default();
         if sets_window {
-            self.must_have_reached(schedule::LEVEL)?;
+            self.require_feature(Feature::Schedules)?;
             self.must_be_finished(event_id).await?;
         }
         let known = self.file_warnings(event_id).await.unwrap_or_default();

@@ -1,5 +1,6 @@
 //! Takes an event out of test mode. The sale decides, and the cluster map follows it.
 
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use onsale_api::checklist::LeftTestMode;
@@ -16,7 +17,7 @@ use crate::refusals::map_failed;
 impl Admin {
     /// Deletes everything that was sold in test mode, and leaves the event off sale. A real event is left alone.
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
-        self.must_have_reached(crate::schedule::LEVEL)?;
+        self.require_feature(Feature::LeavingTestMode)?;
         self.must_be_finished(event_id).await?;
         let _turn = self.editing.lock(event_id).await;
         let read = self.report(event_id, |sale, _| {

@@ -10,7 +10,7 @@ use domain::ids::{OrderId, SaleId};
 use domain::price::Word;
 use domain::rejection::Rejection;
 use domain::sale::Due;
-use domain::{ChargeName, Money};
+use domain::{ChargeName, Feature, Money};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
@@ -21,7 +21,6 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::payment_list::ROWS_MAX;
-use crate::payments::LEVEL;
 use crate::refusals::map_failed;
 
 impl Admin {
@@ -31,7 +30,7 @@ impl Admin {
         payment: PaymentId,
         commands: &[Command<'_>],
     ) -> Result<(), Problem> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Payments)?;
         for stray in strays(payment, commands) {
             let put = self.parts.cluster.change_map(Change::PutStray(stray));
             match put.await {

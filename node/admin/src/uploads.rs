@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use cluster::author;
-use cluster::level::Level;
 use cluster::map::{MapRejection, Uploads};
+use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
@@ -15,9 +15,6 @@ use tickets::picture::Picture;
 
 use crate::Admin;
 use crate::refusals::{map_failed, rejected};
-
-/// Older versions know neither uploads nor profiles.
-const LEVEL: Level = 3;
 
 /// Returns the organiser that a request names, or else the one that its key is limited to.
 pub fn organiser(named: Option<String>, by: &Operator) -> Result<Option<String>, Problem> {
@@ -98,7 +95,7 @@ impl Admin {
 
     /// Changes an upload or a profile, with an audit record that the organiser can read.
     pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Branding)?;
         let changed = author::concerning(organiser, self.parts.cluster.change_map(change)).await;
         changed.map(drop).map_err(map_failed)
     }

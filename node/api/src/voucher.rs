@@ -1,11 +1,8 @@
 //! The keys under which a sale may know a voucher. The sale stores only a hash of each code.
 
-use domain::Sale;
 use domain::after_sale::{TEXT_MAX, voucher_key};
+use domain::{Feature, Sale};
 use units::text;
-
-/// The log level from which a new voucher is stored under its folded code.
-const FOLDED_LEVEL: u32 = 3;
 
 /// Returns the possible keys of a typed code, the closest spelling first.
 pub fn keys(code: &str) -> Vec<u128> {
@@ -20,7 +17,7 @@ pub fn keys(code: &str) -> Vec<u128> {
 
 /// Returns the key of the voucher that a code means, or else the key for a new voucher.
 pub fn key_in(sale: &Sale, code: &str, level: u32) -> u128 {
-    if level < FOLDED_LEVEL || code.len() > TEXT_MAX {
+    if !Feature::AnySpelling.is_active_at(level) || code.len() > TEXT_MAX {
         return voucher_key(code);
     }
     let existing = keys(code)

@@ -11,7 +11,6 @@ use actors::codec::snapshot;
 use anyhow::{Context as _, anyhow};
 use cluster::map::{Map, PassKey, SaleState};
 use cluster::types::GroupId;
-use domain::Sale;
 use domain::after_sale::EventStatus;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
@@ -19,6 +18,7 @@ use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::rejection::Phase;
 use domain::vault::{AT_ONCE_MAX, Origin};
+use domain::{Feature, Sale};
 use onsale_api::gap::{Line, Recorded};
 use onsale_auth::pass;
 use onsale_auth::secret::random;
@@ -139,7 +139,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
         .stays
         .values_mut()
         .for_each(|stay| stay.traces.clear());
-    let has_members = cut.map.log_level() >= 3;
+    let has_members = Feature::Team.is_active_at(cut.map.log_level());
     for (id, key) in &cut.later_map.keys {
         // A user has a password instead of a secret's hash, and keeps the latest password and roles.
         if let Some(user) = cut.map.keys.get_mut(id)
@@ -293,7 +293,7 @@ fn carry_on(
     state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
     let newest = last.unwrap_or(sale);
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
-    if state.level > cluster::level::FIRST {
+    if Feature::OrderFeed.is_active_at(state.level) {
         // Whoever follows the orders is sent to their beginning, and letters get ids that were never used.
         state.feed.trials = newest.trials().saturating_add(1);
     }

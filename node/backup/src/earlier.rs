@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::snapshot;
-use cluster::map::MOVES_LEVEL;
 use cluster::types::GroupId;
-use domain::Sale;
 use domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus};
 use domain::rejection::Phase;
 use domain::season::PURCHASE;
 use domain::state::SaleState;
 use domain::vault::VaultState;
+use domain::{Feature, Sale};
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, unpack};
@@ -127,7 +126,7 @@ pub fn record(
     last: SaleState,
     in_flight: &BTreeSet<u128>,
 ) -> Option<Recording> {
-    if state.level < MOVES_LEVEL || last.level > state.level {
+    if !Feature::Moves.is_active_at(state.level) || last.level > state.level {
         return None;
     }
     let recording = Recording::new(state.clone(), last.clone()).filter(Recording::has_changes)?;

@@ -7,6 +7,7 @@ mod search;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use domain::Feature;
 use domain::ids::{ChannelId, SaleId};
 use futures::{StreamExt as _, stream};
 use onsale_auth::Bound;
@@ -201,7 +202,7 @@ async fn read(
             // During an upgrade, the leader may not know all-in prices yet.
             if let Some(prices) = &mut event.prices
                 && prices.all_in_most == 0
-                && router.log_level() < 3
+                && !Feature::AllInPrices.is_active_at(router.log_level())
             {
                 (prices.all_in_least, prices.all_in_most) = (prices.least, prices.most);
             }

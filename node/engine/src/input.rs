@@ -13,6 +13,7 @@ mod season;
 
 use actors::codec::command::place_hold::SEATS_MAX;
 use actors::codec::record;
+use domain::Feature;
 use domain::command::{Command, Request};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
 use domain::rejection::PassFault;
@@ -225,7 +226,7 @@ pub fn take<M: ToRecord + ?Sized>(
 /// Returns a request's record with the possible keys of its voucher, or `None` if the leader has nothing to choose.
 pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8], level: u32) -> Option<Vec<u8>> {
     let keys = onsale_api::voucher::keys(request.voucher()?);
-    if keys.len() == 1 || level < u32::from(record::SPELLING_LEVEL) {
+    if keys.len() == 1 || !Feature::AnySpelling.is_active_at(level) {
         return None;
     }
     let mut scratch = Default::default();

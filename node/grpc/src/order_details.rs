@@ -9,7 +9,7 @@ use domain::price::List;
 use domain::rejection::Rejection;
 use domain::season::Standing;
 use domain::vault::Envelope;
-use domain::{Sale, Ticket};
+use domain::{Feature, Sale, Ticket};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
@@ -23,8 +23,6 @@ use crate::reads::{self, Consistency, Location};
 use crate::sales::{proved, read_id};
 use crate::{Entrance, orders, status};
 
-/// Older leaders do not have this call.
-pub(crate) const LEVEL: cluster::level::Level = 3;
 /// Each ticket's checks look at its whole order.
 const ACTIONS_MAX: usize = 100;
 
@@ -45,8 +43,8 @@ pub(crate) async fn get(
         asked.event_id,
         OrderId(read_id("order_id", &asked.order_id)?),
     );
-    if entrance.router().log_level() < LEVEL {
-        return Err(status::upgrade_unfinished(LEVEL));
+    if !Feature::OrderDetails.is_active_at(entrance.router().log_level()) {
+        return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
     let mut details = match reads::find(
         entrance,

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use domain::Feature;
 use domain::rejection::Rejection;
 use domain::vault::Origin;
 use futures::future::join_all;
@@ -25,8 +26,8 @@ pub(crate) async fn list(
 ) -> Result<pb::ListOrdersResponse, Status> {
     let partners = privacy::partners(entrance)?;
     let caller = partners.admitted(&request)?;
-    if partners.router.log_level() < order_details::LEVEL {
-        return Err(status::upgrade_unfinished(order_details::LEVEL));
+    if !Feature::OrderDetails.is_active_at(partners.router.log_level()) {
+        return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
     let until = deadline::of_call(request.metadata(), partners.config.timeout)?;
     let wanted = privacy::wanted(request.get_ref().person.as_ref(), caller.partner)?;

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use actors::SaleHandle;
-use domain::OrderMark;
 use domain::ids::OrderId;
 use domain::ids::SaleId;
 use domain::order::Order;
 use domain::sale::{OrderEnding, OrderHistory, Priced, Sale};
+use domain::{Feature, OrderMark};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
@@ -217,7 +217,7 @@ pub(crate) struct Particulars {
 
 pub(crate) fn particulars(sale: &Sale, order: OrderId) -> Particulars {
     // Until an upgrade is finished, every node must report the same as version 0.2.
-    let (premium, history) = if sale.level() >= 3 {
+    let (premium, history) = if sale.has(Feature::OrderHistory) {
         (
             sale.premium(order),
             sale.order_history(order).unwrap_or_default(),

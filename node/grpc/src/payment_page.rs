@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::Money;
 use domain::ids::SaleId;
+use domain::{Feature, Money};
 use onsale_engine::input::Violations;
 use onsale_engine::performance::Performance;
 use onsale_engine::providers::{self, PageOptions, Provider, built_in};
@@ -40,7 +40,9 @@ impl Page {
         let mut violations = Violations::default();
         let wishes = wishes(request, &mut violations);
         let transfer = domain::Payment::BANK_TRANSFER;
-        if request.provider.eq_ignore_ascii_case(transfer) && partners.router.log_level() >= 3 {
+        if request.provider.eq_ignore_ascii_case(transfer)
+            && Feature::SlowPayments.is_active_at(partners.router.log_level())
+        {
             request.provider = transfer.into();
             return violations.none(Page {
                 provider: None,
@@ -88,7 +90,9 @@ impl Page {
         provider.name.as_str().clone_into(&mut request.provider);
         let mut wishes = wishes;
         // Nodes of earlier releases can neither read such a link nor find its payment at Stripe.
-        if provider.real().is_some() && partners.router.log_level() >= 3 {
+        if provider.real().is_some()
+            && Feature::PaymentDescriptions.is_active_at(partners.router.log_level())
+        {
             wishes.purchase = purchase(request, partners);
         }
         Ok(Page {

@@ -5,6 +5,7 @@ mod sandbox;
 
 use actors::codec::answer::AnswerDetail;
 use actors::codec::payment;
+use domain::Feature;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
 use onsale_engine::routing::peer::Reader;
@@ -79,7 +80,8 @@ impl PaymentsService for Payments {
             ));
         };
         let mut request = request;
-        let may_be_free = request.get_ref().provider.is_empty() && partners.router.log_level() >= 3;
+        let may_be_free = request.get_ref().provider.is_empty()
+            && Feature::FreeCheckout.is_active_at(partners.router.log_level());
         let page = match Page::of(request.get_mut(), partners) {
             Ok(page) => page.must_be_offered().map(|()| Ok(page))?,
             // Without a provider, the sale accepts only a total of zero.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use actors::codec::record;
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId, SaleId};
 use domain::vault::Envelope;
@@ -20,17 +21,14 @@ use tonic::{Request, Status};
 use crate::call::Call;
 use crate::{Entrance, Partners, deadline, status, unary};
 
-/// Older versions know no personal data.
-const LEVEL: cluster::level::Level = 2;
-
 pub(crate) fn partners(entrance: &Entrance) -> Result<&Partners, Status> {
     let Entrance::Partners(partners) = entrance else {
         return Err(Status::unimplemented(
             "this method is not available on the peer port",
         ));
     };
-    if partners.router.log_level() < LEVEL {
-        return Err(status::upgrade_unfinished(LEVEL));
+    if !Feature::PersonalData.is_active_at(partners.router.log_level()) {
+        return Err(status::upgrade_unfinished(Feature::PersonalData.level()));
     }
     Ok(partners)
 }
@@ -60,7 +58,8 @@ pub(crate) async fn seal<M: Personal>(
     };
     let event_id = request.get_ref().event_id();
     let call = Call::of(&request);
-    let envelope = seal_person(entrance, &call, event_id, &person, LEVEL).await?;
+    let level = Feature::PersonalData.level();
+    let envelope = seal_person(entrance, &call, event_id, &person, level).await?;
     Ok(request.map(|message| Sealed(message, Some(envelope))))
 }
 

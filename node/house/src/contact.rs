@@ -1,5 +1,6 @@
 //! Staff read and correct a buyer's contact details, and send an order's tickets again.
 
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
@@ -12,9 +13,6 @@ use onsale_api::requests;
 use onsale_api::responses::Applied;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-/// The log level that counts changes of address, on which the shop relies to end old links.
-const LEVEL: cluster::level::Level = 3;
 
 /// In a request, a missing field stays as it is, and an empty one is removed.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -76,7 +74,7 @@ pub async fn correct(
     order: OrderId,
     details: ContactDetails,
 ) -> Answer<Applied> {
-    admin.must_have_reached(LEVEL)?;
+    admin.require_feature(Feature::EmailChanges)?;
     let whole = admin.whole_order(event_id, order).await?;
     let known = (admin.sight(event_id).open(whole.contact.as_ref())).map_err(Problem::rejected)?;
     let (person, seller) = (

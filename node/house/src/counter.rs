@@ -2,7 +2,6 @@
 
 use actors::codec::command::Scratch;
 use actors::codec::record;
-use domain::Sale;
 use domain::command::{Command, CommandKind, CounterCart, Service};
 use domain::hold::Hold;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
@@ -10,6 +9,7 @@ use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
 use domain::sale::{HoldNow, Priced};
 use domain::till::{Method, Tender};
+use domain::{Feature, Sale};
 use onsale_admin::{Admin, Subject, seller, step, unknown, unknown_unless_gone, with_name};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::prices::price_message;
@@ -23,9 +23,6 @@ use onsale_engine::seat_names::place_name;
 use proto::channel::v1::SeatMap;
 
 use crate::till::{self, PaymentMethod};
-
-/// Older versions know neither prices nor tickets.
-const LEVEL: cluster::level::Level = 2;
 
 fn has_counter_commands(admin: &Admin) -> bool {
     admin
@@ -82,7 +79,7 @@ pub async fn hold(
         })?;
 
     let replica = admin.leading_replica(event_id)?;
-    admin.must_have_reached(LEVEL)?;
+    admin.require_feature(Feature::Prices)?;
     let has_room = admin
         .look(&replica, move |sale, _| {
             must_print(sale, partner).map(|()| sale.room().is_some())
@@ -187,7 +184,7 @@ pub async fn sell(
         return Err(Problem::bad_request("tendered: applies only to cash. Leave it out").into());
     }
     // First what could refuse the tickets, so that nothing is sold without them.
-    admin.must_have_reached(LEVEL)?;
+    admin.require_feature(Feature::Prices)?;
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
     admin.must_handle(by, event_id, Subject::Hold(hold)).await?;

@@ -5,8 +5,8 @@
 
 use std::net::IpAddr;
 
-use cluster::level::Level;
 use cluster::map::{ApiKey, SaleEntry};
+use domain::Feature;
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::pairing::{
@@ -22,7 +22,6 @@ use onsale_auth::secret::random;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
 
-const LEVEL: Level = 3;
 const CODE_LIFETIME_MS: u64 = 600_000;
 /// Leaves a phone time to upload its offline scans.
 const AFTER_EVENT_MS: u64 = 86_400_000;
@@ -60,7 +59,7 @@ pub fn list(admin: &Admin, by: &Operator) -> PairingList {
 
 /// Creates a pairing code. If the answer is lost, the code expires unused.
 pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Answer<NewPairing> {
-    admin.must_have_reached(LEVEL)?;
+    admin.require_feature(Feature::PairedPhones)?;
     let request = request.checked()?;
     let mut events = Vec::new();
     for event_id in &request.events {

@@ -1,12 +1,13 @@
 //! The trailer of a record whose names or codes may differ from those that the caller typed.
 
+use domain::Feature;
 use domain::command::Request;
 
 use super::{HAS_PRINCIPAL, HAS_SPELLING, HEADER_LEN, principal, split_principal, with_principal};
 use crate::codec::command::encode_body;
 
 /// The log level from which a record may have the trailer.
-pub const SPELLING_LEVEL: u8 = 3;
+pub const SPELLING_LEVEL: u8 = Feature::AnySpelling.level() as u8;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Spelling<'a> {

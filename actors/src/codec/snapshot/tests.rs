@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use cluster::level;
 use domain::PriceList;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{PartnerId, SeatRef, VisitorId};

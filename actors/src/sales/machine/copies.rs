@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 
 use cluster::group::Proposed;
 use cluster::machine::{Machine as _, MachineFault};
-use cluster::map::{MOVES_LEVEL, sale_index};
+use cluster::map::sale_index;
+use domain::Feature;
 use domain::ids::SaleId;
 use proto::cluster::v1::TakeStepResponse;
 use proto::log::v1 as log;
@@ -321,7 +322,7 @@ impl GroupSales {
         id: SaleId,
         step: log::MoveStep,
     ) -> Option<TakeStepResponse> {
-        if !self.leads() || self.level.get() < MOVES_LEVEL || step.step.is_none() {
+        if !self.leads() || !Feature::Moves.is_active_at(self.level.get()) || step.step.is_none() {
             return None;
         }
         let number = step.number;

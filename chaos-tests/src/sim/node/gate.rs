@@ -7,7 +7,7 @@ use domain::check_in::Scan;
 use domain::command::Service;
 use domain::ids::{OrderId, SaleId};
 use domain::rejection::Rejection;
-use domain::{Sale, TicketNumber};
+use domain::{Feature, Sale, TicketNumber};
 use hyper::Request;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -89,7 +89,11 @@ async fn answer(hands: &Hands, body: &[u8]) -> Option<Value> {
             (NO_KEY, record)
         }
         Ask::Cancel { key } => (key, Service::CancelEvent),
-        Ask::Goodwill { .. } if hands.cluster.map().log_level() < 3 => return None,
+        Ask::Goodwill { .. }
+            if !Feature::GoodwillRefunds.is_active_at(hands.cluster.map().log_level()) =>
+        {
+            return None;
+        }
         Ask::Goodwill { key, order, cents } => (
             key,
             Service::RefundAmount {

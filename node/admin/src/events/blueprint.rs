@@ -4,10 +4,10 @@
 use actors::codec::{rules, venue};
 use bytes::Bytes;
 use cluster::level::Level;
-use domain::Sale;
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::rejection::Rejection;
 use domain::venue::{SectionPlan, Venue, VenueFault};
+use domain::{Feature, Sale};
 use onsale_api::operation::NewEvent;
 use onsale_api::problem::{Problem, Reason};
 use plan::{Options, PlanFault, StageChoice};
@@ -18,8 +18,6 @@ use crate::refusals::floors_beyond;
 
 /// More than the fields around them take.
 const ENTRY_AROUND: usize = 256;
-/// The log level from which a layout has its stage and shapes.
-const DRAWING_LEVEL: Level = 3;
 
 pub(super) struct Blueprint {
     pub venue: Venue,
@@ -50,7 +48,11 @@ impl Blueprint {
         // The seed ignores the drawing, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
         let (etag, plain) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
-        let layout = if level >= DRAWING_LEVEL { drawn } else { plain };
+        let layout = if Feature::PlanDrawings.is_active_at(level) {
+            drawn
+        } else {
+            plain
+        };
         if let Some(problem) = floors_beyond(&event.rules, seats_of(&imported.venue)) {
             return Err(problem);
         }

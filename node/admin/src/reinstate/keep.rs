@@ -11,7 +11,7 @@ use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::outcome::SeatRun;
 use domain::rejection::Phase;
 use domain::venue::SectionPlan;
-use domain::{Sale, SectionPlanes};
+use domain::{Feature, Sale, SectionPlanes};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Acknowledged, Lost};
@@ -72,7 +72,7 @@ impl Admin {
         if seats.is_empty() {
             return Ok(survey.report(false));
         }
-        self.must_have_reached(2)?;
+        self.require_feature(Feature::BlockPurposes)?;
         let (key, purpose) = (step(key, 9), purpose(lost.order));
         let mut records = Vec::new();
         if survey.may_end_hold {

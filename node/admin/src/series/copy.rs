@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use actors::sale::SeatsView;
-use cluster::level::Level;
 use cluster::map::{MapRejection, SaleState};
 use cluster::node::MapFailure;
-use domain::Purpose;
 use domain::command::{Command, Service};
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::vault::Terms;
+use domain::{Feature, Purpose};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::RECORD_SEATS_MAX;
@@ -23,8 +22,6 @@ use proto::log::v1::{PutListing, PutSeriesMember};
 use crate::Admin;
 use crate::events::sale_id;
 use crate::refusals::map_failed;
-
-const LEVEL: Level = 3;
 
 /// The event that new performances are copied from.
 pub struct Original {
@@ -46,7 +43,7 @@ pub struct Original {
 impl Admin {
     /// Reads an event at its leader, and refuses one that cannot be repeated.
     pub async fn original(&self, by: &Operator, event_id: u64) -> Answer<Original> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::Series)?;
         self.must_be_finished(event_id).await?;
         self.must_be_set_up(event_id)?;
         let replica = self.proved(event_id).await?;

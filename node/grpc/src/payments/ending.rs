@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use actors::codec::record;
-use domain::PaymentNote;
 use domain::command::{Command, Service};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use domain::price::Word;
+use domain::{Feature, PaymentNote};
 use proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -57,7 +57,7 @@ impl Page {
         let is_refused = payment.state() == PaymentState::Awaiting
             && payment.url.is_empty()
             && !payment.refusal.is_empty();
-        if is_refused && partners.router.log_level() >= 3 {
+        if is_refused && Feature::PaymentRefusals.is_active_at(partners.router.log_level()) {
             let ((order, provider), note) =
                 (names(&payment)?, PaymentNote::refused(&payment.refusal));
             let until = Instant::now() + REFUSAL_TIMEOUT;

@@ -14,6 +14,7 @@ use actors::codec::command::{SAYS_MORE, Scratch, decode_body, may_be_packed};
 use actors::codec::record;
 use bytes::{Bytes, BytesMut};
 use cluster::level::{self, Level};
+use domain::Feature;
 use domain::command::CommandKind;
 use domain::ids::SaleId;
 use domain::rejection::{PassFault, Rejection};
@@ -281,7 +282,7 @@ impl Splitter {
             Some(_) => CommandKind::PlaceHold,
             None => kind,
         };
-        let may_say = if self.level >= SAYS_MORE.into() {
+        let may_say = if Feature::PurchaseOptions.is_active_at(self.level) {
             SAYS_MORE
         } else {
             0

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
 use anyhow::{Context as _, ensure};
-use domain::Sale;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use domain::outcome::Outcome;
@@ -13,6 +12,7 @@ use domain::venue::{SectionPlan, Venue};
 use domain::waiting_room::pace::{Ceilings, Look, Pace};
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{Plan, Turn};
+use domain::{Feature, Sale};
 
 use super::door::Door;
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
@@ -104,7 +104,7 @@ pub fn run(
         ..SaleRules::default()
     };
     let mut sale = Sale::new(&Venue { sections }, rules, seed)?;
-    sale.raise_level(2);
+    sale.raise_level(Feature::BuyersPerPartner.level());
     let entrants = crowd.draw(setting, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
         tally.fans_like(fan).came += 1;
