@@ -19,3 +19,4 @@ mod queue;
 // Public, because parts of it are used only by `record.rs`.
 pub mod released;
 mod rust_paths;
+mod smtp;

@@ -14,7 +14,7 @@ use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, i
 use super::{DONE, Row, Sample};
 use crate::admin::HALL;
 use crate::admin::ask::Asked;
-use crate::admin::mail_server::Smtp;
+use crate::smtp::Smtp;
 
 /// Replaces the keys that sign the cluster's tokens.
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";
