@@ -2,7 +2,10 @@
 //!
 //! Numbers are little-endian, lists and texts follow a 32-bit count, variants follow their number. Each value has exactly
 //! one encoding. `stored!` names every field, so a new one does not compile until it has its place; golden bytes in the
-//! tests keep the places that exist.
+//! tests keep the places that exist. `extension` describes how a released struct or variant gains fields.
+
+#[macro_use]
+pub(crate) mod extension;
 
 use std::sync::Arc;
 
@@ -37,72 +40,91 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 macro_rules! stored {
-    // A released struct with added fields. While those have their defaults, its bytes are the released ones. Otherwise
-    // a marker precedes it and they follow it. The first field must be one that cannot look like a marker: a list, a
-    // text, an option, a flag or an enum. A struct that begins with another such struct needs a different tag.
-    ($type:ident: $( $field:ident )+; added $tag:literal: $( $added:ident )+) => {
-        impl $type {
-            /// Returns whether a field is set that log level 2 cannot store.
-            pub fn has_added_fields(&self) -> bool {
-                $( !$crate::stored::is_default(&self.$added) )||+
-            }
-        }
+    ($type:ident: $(
+        $number:literal $variant:ident $({ $( $field:ident )* $([ $( $tag:literal $extension:ident ),+ ])? })?
+    ),+ $(,)?) => {
+        const _: () = { $( assert!($number < $crate::stored::extension::EXTENDED_VARIANT); )+ };
 
-        impl $crate::stored::Stored for $type {
-            fn put(&self, out: &mut Vec<u8>) {
-                let $type { $( $field, )+ $( $added ),+ } = self;
-                let is_marked = self.has_added_fields();
-                if is_marked {
-                    out.extend_from_slice(&$crate::stored::marker($tag));
-                }
-                $( $crate::stored::Stored::put($field, out); )+
-                if is_marked {
-                    $( $crate::stored::Stored::put($added, out); )+
-                }
-            }
+        impl $crate::stored::extension::Anchor for $type {}
 
-            fn take(bytes: &mut &[u8]) -> Option<Self> {
-                let rest = bytes.strip_prefix(&$crate::stored::marker($tag));
-                *bytes = rest.unwrap_or(*bytes);
-                let value = $type {
-                    $( $field: $crate::stored::Stored::take(bytes)?, )+
-                    $( $added: match rest {
-                        Some(_) => $crate::stored::Stored::take(bytes)?,
-                        None => Default::default(),
-                    } ),+
-                };
-                (value.has_added_fields() == rest.is_some()).then_some(value)
-            }
-        }
-    };
-    ($type:ident: $( $field:ident )+) => {
-        impl $crate::stored::Stored for $type {
-            fn put(&self, out: &mut Vec<u8>) {
-                let $type { $( $field ),+ } = self;
-                $( $crate::stored::Stored::put($field, out); )+
-            }
-
-            fn take(bytes: &mut &[u8]) -> Option<Self> {
-                Some($type { $( $field: $crate::stored::Stored::take(bytes)? ),+ })
-            }
-        }
-    };
-    ($type:ident: $( $number:literal $variant:ident $({ $( $field:ident )+ })? ),+ $(,)?) => {
         impl $crate::stored::Stored for $type {
             fn put(&self, out: &mut Vec<u8>) {
                 match self {
-                    $( $type::$variant $({ $( $field ),+ })? => {
+                    $( $type::$variant $({ $( $field, )* $($( $extension, )+)? })? => {
+                        $($( put_extensions!(out, [$crate::stored::extension::EXTENDED_VARIANT, $number], $( $tag $extension )+); )?)?
                         out.push($number);
-                        $($( $crate::stored::Stored::put($field, out); )+)?
+                        $($( $crate::stored::Stored::put($field, out); )*)?
                     } )+
                 }
             }
 
             fn take(bytes: &mut &[u8]) -> Option<Self> {
-                Some(match <u8 as $crate::stored::Stored>::take(bytes)? {
-                    $( $number => $type::$variant $({ $( $field: $crate::stored::Stored::take(bytes)? ),+ })?, )+
+                let ([$crate::stored::extension::EXTENDED_VARIANT, number, ..] | [number, ..]) = **bytes else {
+                    return None;
+                };
+                Some(match number {
+                    $( $number => {
+                        $($( take_extensions!(bytes, [$crate::stored::extension::EXTENDED_VARIANT, $number], $( $tag $extension )+); )?)?
+                        $crate::stored::extension::skip(bytes, &[$number])?;
+                        $type::$variant $({ $( $field: $crate::stored::Stored::take(bytes)?, )* $($( $extension, )+)? })?
+                    } )+
                     _ => return None,
                 })
+            }
+        }
+    };
+    // `added` lists the fields of release 0.3, and takes no new ones. If any is set, a marker precedes the struct and
+    // all of them follow it.
+    (
+        $type:ident: $( $field:ident )*
+        $( [$id:literal $( $bounded:ident )?: $( $tag:literal $extension:ident ),+] $anchor:ident $( $later:ident )* )?
+        $(; added $marker:literal: $( $added:ident )+ )?
+    ) => {
+        $( impl $crate::stored::extension::Unique for $crate::stored::extension::RecordId<$id> {} )?
+
+        $( impl $type {
+            /// Returns whether one of the fields that log level 3 added is set.
+            pub fn has_added_fields(&self) -> bool {
+                $( !$crate::stored::is_default(&self.$added) )||+
+            }
+        } )?
+
+        impl $crate::stored::Stored for $type {
+            fn put(&self, out: &mut Vec<u8>) {
+                let $type { $( $field, )* $( $( $extension, )+ $anchor, $( $later, )* )? $($( $added, )+)? } = self;
+                $(
+                    let is_marked = self.has_added_fields();
+                    if is_marked {
+                        out.extend_from_slice(&$crate::stored::marker($marker));
+                    }
+                )?
+                $( $crate::stored::Stored::put($field, out); )*
+                $(
+                    check_anchor!($anchor $( $bounded )?);
+                    put_extensions!(out, $crate::stored::extension::marker($id), $( $tag $extension )+);
+                    $crate::stored::Stored::put($anchor, out);
+                    $( $crate::stored::Stored::put($later, out); )*
+                )?
+                $( if is_marked {
+                    $( $crate::stored::Stored::put($added, out); )+
+                } )?
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                $( let is_marked = $crate::stored::extension::skip(bytes, &$crate::stored::marker($marker)).is_some(); )?
+                $( let $field = $crate::stored::Stored::take(bytes)?; )*
+                $(
+                    take_extensions!(bytes, $crate::stored::extension::marker($id), $( $tag $extension )+);
+                    let $anchor = $crate::stored::Stored::take(bytes)?;
+                    $( let $later = $crate::stored::Stored::take(bytes)?; )*
+                )?
+                $(
+                    $( let $added = if is_marked { $crate::stored::Stored::take(bytes)? } else { Default::default() }; )+
+                    if is_marked $( && $crate::stored::is_default(&$added) )+ {
+                        return None;
+                    }
+                )?
+                Some($type { $( $field, )* $( $( $extension, )+ $anchor, $( $later, )* )? $($( $added, )+)? })
             }
         }
     };
@@ -223,36 +245,4 @@ impl<T: Stored> Stored for Arc<T> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[derive(Debug, PartialEq)]
-    struct Row {
-        name: String,
-        count: u16,
-    }
-
-    stored!(Row: name; added 1: count);
-
-    fn row(count: u16) -> Row {
-        let name = "a".to_owned();
-        Row { name, count }
-    }
-
-    #[test]
-    fn an_unset_added_field_leaves_the_released_bytes() {
-        assert_eq!(row(0).to_bytes(), [1, 0, 0, 0, b'a']);
-    }
-
-    #[test]
-    fn rows_with_and_without_added_fields_share_a_list() {
-        let rows = vec![row(0), row(7), row(0)];
-        assert_eq!(Vec::from_bytes(&rows.to_bytes()), Some(rows));
-    }
-
-    #[test]
-    fn a_needless_marker_is_refused() {
-        let bytes = [&marker(1)[..], &row(0).to_bytes(), &[0, 0]].concat();
-        assert_eq!(Row::from_bytes(&bytes), None);
-    }
-}
+mod tests;
