@@ -1,11 +1,12 @@
 //! What can be asked of a sale. Each command has its file, in two halves: the first checks and may refuse, the
 //! second changes and cannot fail.
 //!
-//! A new command is a file, a row in the table below, and an arm wherever the compiler asks for one. Its layout in
-//! the log is in `actors/src/codec/command.rs`.
+//! A new command is a file and a row in `table.rs`.
 
 #[macro_use]
+mod declare;
 mod kind;
+mod table;
 
 mod add_codes;
 mod ask_reminder;
@@ -136,13 +137,14 @@ pub use record_delivery::Delivery;
 pub use record_transfer::Transfer;
 pub use refund_at_counter::{CounterRefund, RefundTerms};
 pub use resolve_messages::Resolution;
-pub use service::Service;
 pub use set_room::SetRoom;
+pub use table::{CommandKind, Service};
 pub use ticket_actions::TicketActions;
 
 use std::sync::Arc;
 
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
 use crate::orders::{ChargeName, Money, PriceList};
 use crate::outcome::{Done, SeatRuns};
@@ -152,132 +154,6 @@ use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::waiting_room::Plan;
 use crate::waiting_room::merkle::Hash;
-
-// Numbers stand in logs for ever.
-commands! {
-    // number, kind, name, who asks, seats, a retry is, counted as, from level
-    1  PlaceHold          "place_hold"       Partner  Takes   Remembered Hold     1;
-    2  ExtendHold         "extend_hold"      Partner  Neither Remembered Other    1;
-    3  ReleaseHold        "release_hold"     Partner  Frees   Remembered Other    1;
-    4  ConfirmHold        "confirm_hold"     Partner  Neither Remembered Checkout 1;
-    5  CancelOrder        "cancel_order"     Partner  Frees   Remembered Other    1;
-    // `PlaceHold` of a buyer whose pass was checked by the node that made the record.
-    6  PlaceHoldWithPass  "place_hold"       Partner  Takes   Remembered Hold     1;
-    // `PlaceHold` behind what a token of the partner's own waiting room says.
-    7  PlaceHoldWithToken "place_hold"       Partner  Takes   Remembered Hold     1;
-    8  ReleaseSeats       "release_seats"    Partner  Frees   Remembered Other    2;
-    9  ReissueTicket      "reissue_ticket"   Partner  Neither Remembered Other    2;
-    10 StartPayment       "start_payment"    Partner  Neither Remembered Checkout 2;
-    11 ReturnTickets      "return_tickets"   Partner  Frees   Remembered Other    2;
-    12 MakeDeal           "make_deal"        Partner  Frees   Remembered Other    2;
-    13 GiveTicket         "give_ticket"      Partner  Neither Remembered Other    2;
-    14 OfferTicket        "offer_ticket"     Partner  Neither Remembered Other    2;
-    15 DescribeTicket     "describe_ticket"  Partner  Neither Remembered Other    2;
-    16 DescribeOrder      "describe_order"   Partner  Neither Remembered Other    2;
-    17 AskReminder        "ask_reminder"     Partner  Neither Repeated   Other    2;
-    18 ChangeHold         "change_hold"      Partner  Frees   Remembered Other    3;
-    30 JoinGroup          "join_group"       Partner  Neither Remembered Other    2;
-    32 OpenSale           "open_sale"        Operator Frees   Remembered Other    1;
-    33 PauseSale          "pause_sale"       Operator Neither Remembered Other    1;
-    34 ResumeSale         "resume_sale"      Operator Frees   Remembered Other    1;
-    35 CloseSale          "close_sale"       Operator Neither Remembered Other    1;
-    36 ReopenSale         "reopen_sale"      Operator Frees   Remembered Other    1;
-    37 BlockSeats         "block_seats"      Operator Neither Remembered Other    1;
-    38 UnblockSeats       "unblock_seats"    Operator Frees   Remembered Other    1;
-    39 SetRules           "set_rules"        Operator Frees   Remembered Other    1;
-    40 OpenRoom           "open_room"        Operator Frees   Remembered Other    1;
-    41 MoveRoom           "move_room"        Operator Frees   Remembered Other    1;
-    42 SetRoom            "set_room"         Operator Neither Remembered Other    1;
-    43 SetBeacon          "set_beacon"       Operator Frees   Remembered Other    1;
-    44 RemoveVisitor      "remove_visitor"   Operator Neither Remembered Other    1;
-    45 BlockSeatsFor      "block_seats_for"  Operator Neither Remembered Other    2;
-    46 UnblockPurpose     "unblock_purpose"  Operator Frees   Remembered Other    2;
-    47 SetNote            "set_note"         Operator Neither Remembered Other    2;
-    // `RemoveVisitor` of a partner that is named.
-    48 RemoveVisitorOf    "remove_visitor"   Operator Neither Remembered Other    2;
-    49 SetPrices          "set_prices"       Operator Frees   Remembered Other    2;
-    // Asked for by the node of whoever wants the event's first ticket.
-    50 SetTicketSecret    "set_ticket_secret" Operator Neither Remembered Other   2;
-    51 RefundCharge       "refund_charge"    Operator Neither Remembered Other    2;
-    60 JoinRoom           "join_room"        Partner  Neither Repeated   Join     1;
-    61 LeaveRoom          "leave_room"       Partner  Neither Repeated   Other    1;
-    62 ReleaseVisitors    "release_visitors" Leader   Neither Repeated   Other    1;
-    63 ExpireHolds        "expire_holds"     Leader   Frees   Repeated   Other    1;
-    // Sent by any node when a payment provider tells it something.
-    64 RecordCharge       "record_charge"    Provider Neither Repeated   Checkout 2;
-    65 RecordRefund       "record_refund"    Provider Frees   Repeated   Other    2;
-    66 ClosePayment       "close_payment"    Provider Neither Repeated   Other    2;
-    70 SetPolicy          "set_policy"       Operator Frees   Remembered Other    2;
-    71 TakeBack           "take_back"        Operator Frees   Remembered Other    2;
-    72 CancelEvent        "cancel_event"     Operator Neither Remembered Other    2;
-    73 PostponeEvent      "postpone_event"   Operator Neither Remembered Other    2;
-    74 LeaseSeats         "lease_seats"      Operator Neither Remembered Other    2;
-    75 ReportLease        "report_lease"     Operator Frees   Repeated   Other    2;
-    76 EndLease           "end_lease"        Operator Frees   Remembered Other    2;
-    77 RecordTransfer     "record_transfer"  Operator Neither Repeated   Other    2;
-    78 ClosePeriod        "close_period"     Operator Neither Remembered Other    2;
-    79 ReviewUnusual      "review_unusual"   Operator Neither Repeated   Other    2;
-    80 RewindPost         "rewind_post"      Operator Neither Remembered Other    2;
-    81 RecordReceipt      "record_receipt"   Operator Neither Repeated   Other    2;
-    82 RecordScan         "record_scan"      Operator Neither Repeated   Other    2;
-    83 RecordDispute      "record_dispute"   Provider Frees   Repeated   Other    2;
-    84 RecordDelivery     "record_delivery"  Leader   Neither Repeated   Other    2;
-    85 SweepOrders        "sweep_orders"     Leader   Frees   Repeated   Other    2;
-    86 BuySeason          "buy_season"       Partner  Neither Remembered Checkout 2;
-    87 CancelSeason       "cancel_season"    Partner  Neither Remembered Other    2;
-    // Sent by the leader of a season ticket's first event, to that event and to the others.
-    88 PinSeason          "pin_season"       Leader   Neither Repeated   Other    2;
-    89 DecideSeason       "decide_season"    Leader   Frees   Repeated   Other    2;
-    90 SettleSeason       "settle_season"    Leader   Frees   Repeated   Other    2;
-    91 FinishSeason       "finish_season"    Leader   Frees   Repeated   Other    2;
-    92 PaySeason          "pay_season"       Partner  Neither Remembered Checkout 2;
-    // Sent by the leader of an event whose part of a season ticket has gone back, to the first event and to its own.
-    93 RefundShare        "refund_share"     Leader   Neither Repeated   Other    2;
-    94 NoteShare          "note_share"       Leader   Neither Repeated   Other    2;
-    95 SetPrivacy         "set_privacy"      Operator Neither Remembered Other    2;
-    // A node also sends these two for a partner, after it has found the partner's own envelopes.
-    96 EraseEnvelopes     "erase_envelopes"  Operator Neither Repeated   Other    2;
-    97 NoteReading        "note_reading"     Operator Neither Repeated   Other    2;
-    98 ExpireEnvelopes    "expire_envelopes" Leader   Neither Repeated   Other    2;
-    99 RecordCheck        "record_check"     Operator Neither Repeated   Other    2;
-    100 RefundAmount      "refund_amount"    Operator Neither Remembered Other    3;
-    101 VoidTickets       "void_tickets"     Operator Frees   Remembered Other    3;
-    102 SettleDebts       "settle_debts"     Operator Neither Remembered Other    3;
-    103 NoteReversal      "note_reversal"    Operator Neither Remembered Other    3;
-    104 HoldAtCounter     "hold_at_counter"  Operator Frees   Remembered Other    3;
-    105 SetSchedule       "set_schedule"     Leader   Neither Repeated   Other    3;
-    106 NoteDispute       "note_dispute"     Leader   Neither Repeated   Other    3;
-    107 LeaveTestMode     "leave_test_mode"  Operator Frees   Remembered Other    3;
-    108 ReserveHold       "reserve_hold"     Operator Frees   Remembered Other    3;
-    109 SellAtCounter     "sell_at_counter"  Operator Neither Remembered Other    3;
-    110 AddCodes          "add_codes"        Operator Neither Remembered Other    3;
-    111 RemoveCodes       "remove_codes"     Operator Neither Remembered Other    3;
-    112 SetRoomOptions    "set_room_options" Operator Neither Remembered Other    3;
-    113 JoinWithNames     "join_with_names"  Partner  Neither Repeated   Join     3;
-    114 JoinWaitlist      "join_waitlist"    Partner  Neither Repeated   Other    3;
-    115 EndTurn           "end_turn"         Partner  Neither Repeated   Other    3;
-    117 DescribeCheckout  "describe_checkout" Partner Neither Remembered Other    3;
-    118 SendTicket        "send_ticket"      Partner  Neither Remembered Other    3;
-    119 DescribeVisitor   "describe_visitor" Partner  Neither Repeated   Other    3;
-    120 DropCheckouts     "drop_checkouts"   Leader   Neither Repeated   Other    3;
-    121 SetDefaultEmail   "set_default_email" Leader  Neither Repeated   Other    3;
-    122 RecordAttempts    "record_attempts"  Leader   Neither Repeated   Other    3;
-    123 ResolveMessages   "resolve_messages" Operator Neither Remembered Other    3;
-    124 ResendOrder       "resend_order"     Operator Neither Remembered Other    3;
-    130 Import            "import"           Operator Frees   Repeated   Other    3;
-    145 PayOut            "pay_out"          Operator Neither Remembered Other    3;
-    150 UndoScan          "undo_scan"        Operator Neither Remembered Other    3;
-    151 CheckOut          "check_out"        Operator Neither Repeated   Other    3;
-    160 RefundAtCounter   "refund_at_counter" Operator Frees  Remembered Other    3;
-    161 ExchangeAtCounter "exchange_at_counter" Operator Frees Remembered Other   3;
-    162 Rebook            "rebook"           Operator Frees   Repeated   Other    3;
-    170 NotePayment       "note_payment"     Provider Neither Repeated   Other    3;
-    171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3;
-    172 StopRefund        "stop_refund"      Provider Neither Repeated   Other    3;
-    173 DelayRefund       "delay_refund"     Provider Neither Repeated   Other    3;
-    174 RetryRefund       "retry_refund"     Operator Neither Remembered Other    3;
-    175 RecordManualRefund "record_manual_refund" Operator Frees Remembered Other 3;
-}
 
 /// One command with who asks and the key that makes a retry safe.
 #[derive(Clone, Debug, PartialEq)]
@@ -438,20 +314,17 @@ impl Command<'_> {
         }
     }
 
-    /// Returns the log level from which on a group's log may hold the command as it is: some have learned to say more
-    /// than their kind could at first.
+    /// Returns the first log level that can store the command with these values, which may be later than its kind's.
     pub fn level(&self) -> u32 {
-        let said_later = match self {
-            Command::SetPrices(prices) => return prices.list.level(),
-            Command::PlaceHold(ask) => ask.wishes.is_some(),
-            Command::ConfirmHold { payment, .. } => payment.is_long(),
-            Command::Service(service) if service.is_quoted_deal() => return 3,
-            _ => false,
-        };
-        self.kind()
-            .about()
-            .level
-            .max(if said_later { 2 } else { 1 })
+        match self {
+            Command::SetPrices(prices) => prices.list.level(),
+            Command::PlaceHold(ask) if ask.wishes.is_some() => Feature::PurchaseOptions.level(),
+            Command::ConfirmHold { payment, .. } if payment.is_long() => {
+                Feature::PurchaseOptions.level()
+            }
+            Command::Service(service) => service.level(),
+            _ => self.kind().about().level,
+        }
     }
 
     #[inline]

@@ -1,17 +1,20 @@
 //! Keeps other commands off the parts of season tickets. Only a sale that has had such a part comes here.
 //!
 //! A pinned hold stays as it is, and its order's id stays free. A sold part does not go back alone at its partner's wish,
-//! unless its event was postponed or cancelled. The organiser may always take it back. Both matches name every command, so
-//! a new one does not compile until it has its place.
+//! unless its event was postponed or cancelled. The organiser may always take it back. Every command names its check:
+//! here, or in its row of the table of commands.
 
 use super::{PINNED_MS, Standing};
 use crate::change::Change;
-use crate::command::{Command, Request, Service};
+use crate::check_in::Scan;
+use crate::command::{Command, MakeDeal, Request};
+use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::orders::Deal;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 
 impl Sale {
     /// Works like `decide`, behind the guard.
@@ -33,15 +36,12 @@ impl Sale {
             }
             ChangeHold(change) => self.check_unpinned_hold(change.hold, partner),
             ConfirmHold { hold, order, .. } | StartPayment { hold, order, .. } => {
-                self.check_unpinned_hold(*hold, partner)?;
-                self.check_unclaimed(*order)
+                self.check_unpinned_checkout(*hold, *order, partner)
             }
             CancelOrder { order } => self.check_returnable_alone(*order, partner, self.now_ms),
-            ReopenSale if self.seasons.iter().any(|known| !known.is_at_rest()) => {
-                Err(Rejection::SeasonUnderWay)
-            }
-            Service(service) => self.guard_service(service, partner),
-            OpenSale | PauseSale | ResumeSale | CloseSale | ReopenSale | SetRules(_) => Ok(()),
+            ReopenSale => self.check_seasons_at_rest(),
+            Service(service) => service.check_seasons(self, partner),
+            OpenSale | PauseSale | ResumeSale | CloseSale | SetRules(_) => Ok(()),
             BlockSeats { .. } | UnblockSeats { .. } | BlockSeatsFor { .. } => Ok(()),
             UnblockPurpose { .. } | SetNote { .. } | SetPrices(_) | PlaceHold(_) => Ok(()),
             ReissueTicket { .. } | SetTicketSecret { .. } | ExpireHolds => Ok(()),
@@ -54,63 +54,46 @@ impl Sale {
         }
     }
 
-    fn guard_service(&self, service: &Service, partner: PartnerId) -> Result<(), Rejection> {
-        use Service::*;
-        match service {
-            ReturnTickets { order, .. } => {
-                self.check_returnable_alone(*order, partner, self.now_ms)
-            }
-            LeaveTestMode { .. } => self.guard_command(&Command::ReopenSale, partner),
-            OfferTicket { order, .. } => self.check_single(*order, partner),
-            MakeDeal { ask } => {
-                self.check_unpinned_hold(ask.hold, partner)?;
-                self.check_unclaimed(ask.order)?;
-                match &ask.deal {
-                    Deal::Exchange { old, .. } | Deal::Move { old, .. } => {
-                        self.check_single(*old, partner)
-                    }
-                    Deal::Voucher { .. } | Deal::Resale { .. } | Deal::Season { .. } => Ok(()),
-                }
-            }
-            LeaseSeats { order, .. } | DescribeCheckout { order, .. } => {
-                self.check_unclaimed(*order)
-            }
-            // Either would have been a reason to refuse the cancellation that is under way.
-            GiveTicket { order, .. } | SendTicket { order, .. } => {
-                self.check_unpinned_order(*order)
-            }
-            RecordScan { ticket, scan, .. } => match self.nth_order(ticket.order) {
-                Some(order) if !scan.is_offline => self.check_unpinned_order(order),
-                _ => Ok(()),
-            },
-            UndoScan { .. } | CheckOut { .. } => Ok(()),
-            DescribeTicket { .. } | DescribeOrder { .. } | AskReminder { .. } => Ok(()),
-            SetSchedule { .. } | AddCodes { .. } | RemoveCodes { .. } | JoinGroup { .. } => Ok(()),
-            SetPrivacy { .. } | EraseEnvelopes { .. } | ExpireEnvelopes { .. } => Ok(()),
-            NotePayment { .. } | NoteReversal { .. } => Ok(()),
-            // Their quotes need the same checks, so they make them themselves.
-            RefundAtCounter { .. } | Rebook { .. } => Ok(()),
-            ExchangeAtCounter { ask } => self.check_unclaimed(ask.new_order),
-            RefundAmount { .. } | VoidTickets { .. } | SettleDebts { .. } => Ok(()),
-            PayOut { .. } | RecordOutsideRefund { .. } | RecordManualRefund { .. } => Ok(()),
-            StopRefund { .. } | DelayRefund { .. } | RetryRefund { .. } => Ok(()),
-            SetRoomOptions { .. } | JoinWithNames { .. } | JoinWaitlist { .. } => Ok(()),
-            DescribeVisitor { .. } | EndTurn { .. } | DropCheckouts { .. } => Ok(()),
-            SellAtCounter { hold, order, .. } => {
-                self.check_unpinned_hold(*hold, partner)?;
-                self.check_unclaimed(*order)
-            }
-            HoldAtCounter { .. } | ReserveHold { .. } => Ok(()),
-            Import { .. } | NoteReading { .. } | RecordCheck { .. } => Ok(()),
-            SetPolicy { .. } | TakeBack { .. } | CancelEvent | PostponeEvent { .. } => Ok(()),
-            ReportLease { .. } | EndLease { .. } | RecordTransfer { .. } => Ok(()),
-            ClosePeriod { .. } | ReviewUnusual { .. } | RewindPost { .. } => Ok(()),
-            RecordReceipt { .. } | RecordDispute { .. } | RecordDelivery { .. } => Ok(()),
-            ResendOrder { .. } => Ok(()),
-            SetDefaultEmail { .. } | RecordAttempts { .. } | ResolveMessages { .. } => Ok(()),
-            SweepOrders | BuySeason { .. } | CancelSeason { .. } | PinSeason { .. } => Ok(()),
-            DecideSeason { .. } | SettleSeason { .. } | FinishSeason { .. } => Ok(()),
-            PaySeason { .. } | RefundShare { .. } | NoteShare { .. } | NoteDispute { .. } => Ok(()),
+    /// Refuses while any season ticket is being bought or cancelled.
+    pub(crate) fn check_seasons_at_rest(&self) -> Result<(), Rejection> {
+        if self.seasons.iter().any(|known| !known.is_at_rest()) {
+            return Err(Rejection::SeasonUnderWay);
+        }
+        Ok(())
+    }
+
+    /// Refuses to make an order of a hold if a season ticket has claimed either.
+    pub(crate) fn check_unpinned_checkout(
+        &self,
+        hold: HoldId,
+        order: OrderId,
+        partner: PartnerId,
+    ) -> Result<(), Rejection> {
+        self.check_unpinned_hold(hold, partner)?;
+        self.check_unclaimed(order)
+    }
+
+    pub(crate) fn check_deal_beside_seasons(
+        &self,
+        ask: &MakeDeal,
+        partner: PartnerId,
+    ) -> Result<(), Rejection> {
+        self.check_unpinned_checkout(ask.hold, ask.order, partner)?;
+        match &ask.deal {
+            Deal::Exchange { old, .. } | Deal::Move { old, .. } => self.check_single(*old, partner),
+            Deal::Voucher { .. } | Deal::Resale { .. } | Deal::Season { .. } => Ok(()),
+        }
+    }
+
+    /// Refuses an online scan of a pinned order. An offline scan has already happened.
+    pub(crate) fn check_unpinned_scan(
+        &self,
+        ticket: TicketNumber,
+        scan: &Scan,
+    ) -> Result<(), Rejection> {
+        match self.nth_order(ticket.order) {
+            Some(order) if !scan.is_offline => self.check_unpinned_order(order),
+            _ => Ok(()),
         }
     }
 
@@ -149,7 +132,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<(), Rejection> {
         match self.check_single(order, partner) {
-            Err(_) if self.level >= 3 && self.is_excused(order, now_ms) => {
+            Err(_) if self.has(Feature::ExcusedReturns) && self.is_excused(order, now_ms) => {
                 self.check_unpinned_order(order)
             }
             checked => checked,

@@ -1,0 +1,155 @@
+//! The macros that turn the table of commands into types, encodings and dispatch. `table.rs` describes a row.
+
+macro_rules! commands {
+    (
+        |$sale:ident, $request:ident, $partner:ident, $changes:ident|
+        $(
+            $number:literal $kind:ident $name:literal $by:ident $seats:ident $retry:ident $load:ident $level:literal
+            $( =>
+                $(
+                    { $( $(#[$doc:meta])* $field:ident: $type:ty ),* $(,)? }
+                    $([ $( $tag:literal $added:ident: $added_type:ty => $feature:ident ),+ ])?
+                )?
+                seasons: $guard:expr, apply: $apply:expr
+            )?;
+        )*
+    ) => {
+        /// The kind of a command. Its number stands in the log for ever.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[repr(u8)]
+        pub enum CommandKind {
+            $( $kind = $number, )*
+        }
+
+        impl CommandKind {
+            pub const ALL: &[CommandKind] = &[ $( CommandKind::$kind, )* ];
+
+            /// Returns the kind with this number; `None`: this version does not know it.
+            #[inline(always)]
+            pub const fn from_number(number: u8) -> Option<CommandKind> {
+                match number {
+                    $( $number => Some(CommandKind::$kind), )*
+                    _ => None,
+                }
+            }
+
+            /// Returns what the rest of the system has to know about commands of this kind.
+            #[inline(always)]
+            pub const fn about(self) -> About {
+                match self {
+                    $( CommandKind::$kind => About {
+                        name: $name,
+                        asked_by: AskedBy::$by,
+                        seats: Seats::$seats,
+                        retry: Retry::$retry,
+                        load: Load::$load,
+                        level: $level,
+                    }, )*
+                }
+            }
+        }
+
+        services! {
+            $($( $number $kind $(
+                { $( $(#[$doc])* $field: $type ),* } $([ $( $tag $added: $added_type => $feature ),+ ])?
+            )?; )?)*
+        }
+
+        // Each arm binds all fields of its command, and its expression uses those that it needs.
+        #[allow(unused_variables)]
+        impl Service {
+            pub fn kind(&self) -> CommandKind {
+                match self {
+                    $($( Service::$kind $({ $( $field, )* .. })? => CommandKind::$kind, )?)*
+                }
+            }
+
+            /// Refuses the command if it would disturb a season ticket.
+            pub(crate) fn check_seasons(&self, $sale: &Sale, $partner: PartnerId) -> Result<(), Rejection> {
+                match self {
+                    $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $guard, )?)*
+                }
+            }
+
+            pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> Served {
+                let $partner = $request.partner;
+                match self {
+                    $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $apply, )?)*
+                }
+            }
+        }
+
+        commands!(@pattern $($( $kind $apply; )?)*);
+    };
+    (@pattern $( $kind:ident $apply:expr; )+) => {
+        /// A pattern that matches the kind of every `Service`. `CommandKind` has to be in scope.
+        #[macro_export]
+        macro_rules! service_kinds {
+            () => { $( CommandKind::$kind )|+ };
+        }
+    };
+}
+
+/// Declares `Service` and its encoding.
+macro_rules! services {
+    ($(
+        $number:literal $kind:ident $(
+            { $( $(#[$doc:meta])* $field:ident: $type:ty ),* }
+            $([ $( $tag:literal $added:ident: $added_type:ty => $feature:ident ),+ ])?
+        )?;
+    )+) => {
+        /// A command off the purchase path. Each is described in its own file.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub enum Service {
+            $( $kind $({ $( $(#[$doc])* $field: $type, )* $($( $added: $added_type, )+)? })?, )+
+        }
+
+        stored!(Service: $( $number $kind $({ $( $field )* $([ $( $tag $added ),+ ])? })? ),+);
+
+        impl Service {
+            /// Returns the log level that the extension fields in use need, or 0 if none is set.
+            pub(super) fn extensions_level(&self) -> u32 {
+                let level: u32 = 0;
+                $($($($(
+                    let level = match self {
+                        Service::$kind { $added, .. } if !$crate::stored::is_default($added) => {
+                            level.max($crate::features::Feature::$feature.level())
+                        }
+                        _ => level,
+                    };
+                )+)?)?)+
+                level
+            }
+        }
+    };
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::features::Feature;
+    use crate::stored::Stored as _;
+
+    services! {
+        1 Sweep;
+        2 Scan { ticket: u8 } [1 gate: u8 => Prices, 2 phone: u8 => PairedPhones];
+    }
+
+    #[test]
+    fn extension_field_needs_its_feature_only_when_set() {
+        let scan = |gate, phone| Service::Scan {
+            ticket: 7,
+            gate,
+            phone,
+        };
+        assert_eq!(scan(0, 0).to_bytes(), [2, 7]);
+        for (service, level) in [
+            (Service::Sweep, 0),
+            (scan(0, 0), 0),
+            (scan(1, 0), Feature::Prices.level()),
+            (scan(1, 1), Feature::PairedPhones.level()),
+        ] {
+            assert_eq!(service.extensions_level(), level);
+            assert_eq!(Service::from_bytes(&service.to_bytes()), Some(service));
+        }
+    }
+}

@@ -1,0 +1,355 @@
+//! The table of commands. One row declares a command; the file named in the row carries it out.
+//!
+//! A row begins with the number, the kind and the columns of `About`: name, caller, effect on seats, retries, load and
+//! log level. After `=>` follow:
+//!
+//! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
+//! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.
+//! - `seasons`: the check that keeps it away from season tickets; see `season::guard`.
+//! - `apply`: the call that carries it out.
+//!
+//! Released numbers and fields never change. Rows without `=>` are the variants of `Command`, which
+//! `actors/src/codec/command.rs` packs by hand. A new command needs that only if every buyer in a rush sends it.
+
+use std::sync::Arc;
+
+use super::service::Served;
+use super::{
+    About, AskedBy, Attempts, CounterCart, CounterExchange, CounterRefund, Delivery, Load,
+    MakeDeal, PaymentNote, PaymentReference, RebookStep, Request, Resolution, Retry, Seats,
+    Transfer,
+};
+use crate::after_sale::Creditor;
+use crate::change::Change;
+use crate::check_in::Scan;
+use crate::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
+use crate::import::Step;
+use crate::orders::{ChargeName, Dispute, Money, OutsideRefund};
+use crate::outcome::SeatRun;
+use crate::policy::Policy;
+use crate::price::Word;
+use crate::promo_codes::{Codes, Target};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::schedule::Schedule;
+use crate::season::{DisputeStatus, Refusal, Terms};
+use crate::ticket::TicketNumber;
+use crate::till::Tender;
+use crate::vault::{Envelope, Reading, Terms as Privacy};
+
+commands! {
+    |sale, request, partner, changes|
+
+    1 PlaceHold "place_hold" Partner Takes Remembered Hold 1;
+    2 ExtendHold "extend_hold" Partner Neither Remembered Other 1;
+    3 ReleaseHold "release_hold" Partner Frees Remembered Other 1;
+    4 ConfirmHold "confirm_hold" Partner Neither Remembered Checkout 1;
+    5 CancelOrder "cancel_order" Partner Frees Remembered Other 1;
+    // `PlaceHold` of a buyer whose pass was checked by the node that made the record.
+    6 PlaceHoldWithPass "place_hold" Partner Takes Remembered Hold 1;
+    // `PlaceHold` behind what a token of the partner's own waiting room says.
+    7 PlaceHoldWithToken "place_hold" Partner Takes Remembered Hold 1;
+    8 ReleaseSeats "release_seats" Partner Frees Remembered Other 2;
+    9 ReissueTicket "reissue_ticket" Partner Neither Remembered Other 2;
+    10 StartPayment "start_payment" Partner Neither Remembered Checkout 2;
+    11 ReturnTickets "return_tickets" Partner Frees Remembered Other 2 =>
+        { order: OrderId, places: Vec<u16>, refund_least: i64 }
+        seasons: sale.check_returnable_alone(*order, partner, sale.now_ms),
+        apply: sale.return_tickets(partner, (*order, places), *refund_least, changes);
+    12 MakeDeal "make_deal" Partner Frees Remembered Other 2 =>
+        { ask: MakeDeal }
+        seasons: sale.check_deal_beside_seasons(ask, partner), apply: sale.make_deal(request, ask, changes);
+    13 GiveTicket "give_ticket" Partner Neither Remembered Other 2 =>
+        { order: OrderId, place: u16, holder: Option<Arc<Envelope>> }
+        // A transfer would have been a reason to refuse the cancellation that is under way.
+        seasons: sale.check_unpinned_order(*order), apply: sale.give_ticket(partner, (*order, *place), holder.as_ref());
+    14 OfferTicket "offer_ticket" Partner Neither Remembered Other 2 =>
+        { order: OrderId, place: u16, price: Option<i64> }
+        seasons: sale.check_single(*order, partner), apply: sale.offer_ticket(partner, (*order, *place), *price);
+    15 DescribeTicket "describe_ticket" Partner Neither Remembered Other 2 =>
+        { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, medium: Option<String>, by_staff: bool }
+        seasons: Ok(()),
+        apply: sale.describe_sent_ticket((partner, *by_staff), (*order, *place), holder.as_ref(), medium.as_ref());
+    16 DescribeOrder "describe_order" Partner Neither Remembered Other 2 =>
+        { order: OrderId, contact: Option<Arc<Envelope>>, referral: String }
+        seasons: Ok(()), apply: sale.describe_order(partner, *order, contact.as_ref(), referral);
+    17 AskReminder "ask_reminder" Partner Neither Repeated Other 2 =>
+        { contact: Arc<Envelope> }
+        seasons: Ok(()), apply: sale.ask_reminder(partner, contact);
+    18 ChangeHold "change_hold" Partner Frees Remembered Other 3;
+    30 JoinGroup "join_group" Partner Neither Remembered Other 2 =>
+        { order: OrderId, name: String }
+        seasons: Ok(()), apply: sale.join_group(partner, *order, name);
+    32 OpenSale "open_sale" Operator Frees Remembered Other 1;
+    33 PauseSale "pause_sale" Operator Neither Remembered Other 1;
+    34 ResumeSale "resume_sale" Operator Frees Remembered Other 1;
+    35 CloseSale "close_sale" Operator Neither Remembered Other 1;
+    36 ReopenSale "reopen_sale" Operator Frees Remembered Other 1;
+    37 BlockSeats "block_seats" Operator Neither Remembered Other 1;
+    38 UnblockSeats "unblock_seats" Operator Frees Remembered Other 1;
+    39 SetRules "set_rules" Operator Frees Remembered Other 1;
+    40 OpenRoom "open_room" Operator Frees Remembered Other 1;
+    41 MoveRoom "move_room" Operator Frees Remembered Other 1;
+    42 SetRoom "set_room" Operator Neither Remembered Other 1;
+    43 SetBeacon "set_beacon" Operator Frees Remembered Other 1;
+    44 RemoveVisitor "remove_visitor" Operator Neither Remembered Other 1;
+    45 BlockSeatsFor "block_seats_for" Operator Neither Remembered Other 2;
+    46 UnblockPurpose "unblock_purpose" Operator Frees Remembered Other 2;
+    47 SetNote "set_note" Operator Neither Remembered Other 2;
+    // `RemoveVisitor` of a partner that is named.
+    48 RemoveVisitorOf "remove_visitor" Operator Neither Remembered Other 2;
+    49 SetPrices "set_prices" Operator Frees Remembered Other 2;
+    // Asked for by the node of whoever wants the event's first ticket.
+    50 SetTicketSecret "set_ticket_secret" Operator Neither Remembered Other 2;
+    51 RefundCharge "refund_charge" Operator Neither Remembered Other 2;
+    60 JoinRoom "join_room" Partner Neither Repeated Join 1;
+    61 LeaveRoom "leave_room" Partner Neither Repeated Other 1;
+    62 ReleaseVisitors "release_visitors" Leader Neither Repeated Other 1;
+    63 ExpireHolds "expire_holds" Leader Frees Repeated Other 1;
+    // Sent by any node when a payment provider tells it something.
+    64 RecordCharge "record_charge" Provider Neither Repeated Checkout 2;
+    65 RecordRefund "record_refund" Provider Frees Repeated Other 2;
+    66 ClosePayment "close_payment" Provider Neither Repeated Other 2;
+    70 SetPolicy "set_policy" Operator Frees Remembered Other 2 =>
+        { policy: Arc<Policy> }
+        seasons: Ok(()), apply: sale.set_policy(policy);
+    71 TakeBack "take_back" Operator Frees Remembered Other 2 =>
+        { order: OrderId, places: Vec<u16> }
+        seasons: Ok(()), apply: sale.take_back_tickets(*order, places, changes);
+    72 CancelEvent "cancel_event" Operator Neither Remembered Other 2 =>
+        seasons: Ok(()), apply: sale.cancel_event(changes);
+    73 PostponeEvent "postpone_event" Operator Neither Remembered Other 2 =>
+        { starts_at_ms: u64, answer_until_ms: u64 }
+        seasons: Ok(()), apply: sale.postpone_event(*starts_at_ms, *answer_until_ms);
+    74 LeaseSeats "lease_seats" Operator Neither Remembered Other 2 =>
+        { order: OrderId, seats: Vec<SeatRun>, until_ms: u64 }
+        seasons: sale.check_unclaimed(*order), apply: sale.lease_seats(request, (*order, seats), *until_ms, changes);
+    75 ReportLease "report_lease" Operator Frees Repeated Other 2 =>
+        { order: OrderId, sold: Vec<u16>, is_last: bool }
+        seasons: Ok(()), apply: sale.report_lease(*order, sold, *is_last, changes);
+    76 EndLease "end_lease" Operator Frees Remembered Other 2 =>
+        { order: OrderId, unreported: u32 }
+        seasons: Ok(()), apply: sale.end_lease(*order, *unreported, changes);
+    77 RecordTransfer "record_transfer" Operator Neither Repeated Other 2 =>
+        { reference: String, transfer: Transfer, amount: i64 }
+        seasons: Ok(()), apply: sale.record_transfer(reference, *transfer, *amount);
+    78 ClosePeriod "close_period" Operator Neither Remembered Other 2 =>
+        { until_ms: u64 }
+        seasons: Ok(()), apply: sale.close_period(*until_ms);
+    79 ReviewUnusual "review_unusual" Operator Neither Repeated Other 2 =>
+        { up_to: u32 }
+        seasons: Ok(()), apply: sale.review_unusual(*up_to);
+    80 RewindPost "rewind_post" Operator Neither Remembered Other 2 =>
+        { destination: String, next: u32 }
+        seasons: Ok(()), apply: sale.rewind_post(destination, *next);
+    81 RecordReceipt "record_receipt" Operator Neither Repeated Other 2 =>
+        { order: OrderId, destination: String, text: String }
+        seasons: Ok(()), apply: sale.record_receipt(*order, destination, text);
+    82 RecordScan "record_scan" Operator Neither Repeated Other 2 =>
+        { ticket: TicketNumber, generation: u16, scan: Scan }
+        seasons: sale.check_unpinned_scan(*ticket, scan), apply: sale.record_scan(*ticket, *generation, scan);
+    83 RecordDispute "record_dispute" Provider Frees Repeated Other 2 =>
+        { order: OrderId, charge: ChargeName, dispute: Dispute }
+        seasons: Ok(()), apply: sale.record_dispute(*order, charge, *dispute, changes);
+    84 RecordDelivery "record_delivery" Leader Neither Repeated Other 2 =>
+        { delivery: Delivery }
+        seasons: Ok(()), apply: sale.record_delivery(delivery);
+    85 SweepOrders "sweep_orders" Leader Frees Repeated Other 2 =>
+        seasons: Ok(()), apply: sale.sweep_orders(changes);
+    86 BuySeason "buy_season" Partner Neither Remembered Checkout 2 =>
+        { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference }
+        seasons: Ok(()), apply: sale.buy_season(partner, (*hold, *order), events, payment, changes);
+    87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
+        { order: OrderId }
+        seasons: Ok(()), apply: sale.cancel_season(partner, *order);
+    // Sent by the leader of a season ticket's first event, to that event and to the others.
+    88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
+        { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }
+        seasons: Ok(()), apply: sale.pin_season((*order, *round), terms, (seats, *paid), changes);
+    89 DecideSeason "decide_season" Leader Frees Repeated Other 2 =>
+        { order: OrderId, round: u32, refusal: Option<Refusal> }
+        seasons: Ok(()), apply: sale.decide_season((*order, *round), *refusal, changes);
+    90 SettleSeason "settle_season" Leader Frees Repeated Other 2 =>
+        { order: OrderId, round: u32, terms: Terms, is_agreed: bool }
+        seasons: Ok(()), apply: sale.settle_season((*order, *round), terms, *is_agreed, changes);
+    91 FinishSeason "finish_season" Leader Frees Repeated Other 2 =>
+        { order: OrderId, round: u32 }
+        seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
+    92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
+        { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: Word }
+        seasons: Ok(()), apply: sale.pay_season(partner, (*hold, *order), parts, *provider);
+    // Sent by the leader of an event whose part of a season ticket has gone back, to the first event and to its own.
+    93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
+        { order: OrderId, event: SaleId, left: i64 }
+        seasons: Ok(()), apply: sale.refund_share(*order, *event, *left);
+    94 NoteShare "note_share" Leader Neither Repeated Other 2 =>
+        { order: OrderId, left: i64 }
+        seasons: Ok(()), apply: sale.note_share(*order, *left);
+    95 SetPrivacy "set_privacy" Operator Neither Remembered Other 2 =>
+        { terms: Arc<Privacy> }
+        seasons: Ok(()), apply: sale.set_privacy(terms);
+    // A node also sends these two for a partner, after it has found the partner's own envelopes.
+    96 EraseEnvelopes "erase_envelopes" Operator Neither Repeated Other 2 =>
+        { numbers: Vec<u32> }
+        seasons: Ok(()), apply: sale.erase_envelopes(numbers);
+    97 NoteReading "note_reading" Operator Neither Repeated Other 2 =>
+        { reading: Reading, numbers: Vec<u32> }
+        seasons: Ok(()), apply: sale.note_reading(numbers);
+    98 ExpireEnvelopes "expire_envelopes" Leader Neither Repeated Other 2 =>
+        { starts_at_ms: u64 }
+        seasons: Ok(()), apply: sale.expire_envelopes(*starts_at_ms);
+    99 RecordCheck "record_check" Operator Neither Repeated Other 2 =>
+        { envelope: u32, is_match: bool }
+        seasons: Ok(()), apply: sale.record_check(*envelope, *is_match);
+    100 RefundAmount "refund_amount" Operator Neither Remembered Other 3 =>
+        { order: OrderId, amount: i64 }
+        seasons: Ok(()), apply: sale.refund_amount(*order, *amount);
+    101 VoidTickets "void_tickets" Operator Frees Remembered Other 3 =>
+        { order: OrderId, places: Vec<u16> }
+        seasons: Ok(()), apply: sale.void_tickets(*order, places, changes);
+    102 SettleDebts "settle_debts" Operator Neither Remembered Other 3 =>
+        { debts: Vec<(Creditor, i64)> }
+        seasons: Ok(()), apply: sale.settle_debts(debts);
+    103 NoteReversal "note_reversal" Operator Neither Remembered Other 3 =>
+        {
+            order: OrderId,
+            /// An index into `Sale::reversals`.
+            index: Option<u32>,
+            note: Option<Arc<Envelope>>,
+        }
+        seasons: Ok(()), apply: sale.note_reversal(*order, *index, note.as_ref());
+    104 HoldAtCounter "hold_at_counter" Operator Frees Remembered Other 3 =>
+        { hold: HoldId, cart: Box<CounterCart> }
+        seasons: Ok(()), apply: sale.hold_at_counter(request, *hold, cart, changes);
+    105 SetSchedule "set_schedule" Leader Neither Repeated Other 3 =>
+        { schedule: Schedule }
+        seasons: Ok(()), apply: sale.set_schedule(*schedule, changes);
+    106 NoteDispute "note_dispute" Leader Neither Repeated Other 3 =>
+        { order: OrderId, first: SaleId, status: DisputeStatus }
+        seasons: Ok(()), apply: sale.note_dispute(*order, *first, *status);
+    107 LeaveTestMode "leave_test_mode" Operator Frees Remembered Other 3 =>
+        {
+            /// Replaces the secret of the test tickets.
+            secret: [u8; 32],
+        }
+        seasons: sale.check_seasons_at_rest(), apply: sale.leave_test_mode(request, *secret, changes);
+    108 ReserveHold "reserve_hold" Operator Frees Remembered Other 3 =>
+        { hold: HoldId, until_ms: u64, contact: Arc<Envelope> }
+        seasons: Ok(()), apply: sale.reserve_hold(partner, (*hold, *until_ms), contact, changes);
+    109 SellAtCounter "sell_at_counter" Operator Neither Remembered Other 3 =>
+        {
+            hold: HoldId,
+            order: OrderId,
+            payment: PaymentReference,
+            contact: Option<Arc<Envelope>>,
+            tender: Tender,
+            /// The key of a voucher, and the most that may be left to pay.
+            voucher: Option<(u128, i64)>,
+        }
+        seasons: sale.check_unpinned_checkout(*hold, *order, partner),
+        apply: sale.sell_at_counter(request, (*hold, *order), (payment, tender), *voucher, contact.as_ref(), changes);
+    110 AddCodes "add_codes" Operator Neither Remembered Other 3 =>
+        { target: Target, codes: Codes }
+        seasons: Ok(()), apply: sale.add_codes(target, codes);
+    111 RemoveCodes "remove_codes" Operator Neither Remembered Other 3 =>
+        { target: Target, keys: Option<Vec<String>> }
+        seasons: Ok(()), apply: sale.remove_codes(target, keys.as_deref());
+    112 SetRoomOptions "set_room_options" Operator Neither Remembered Other 3 =>
+        {
+            high_demand: Option<bool>,
+            message: Option<Vec<(String, String)>>,
+            /// Used only if this switches high demand on.
+            alias_secret: [u8; 32],
+        }
+        seasons: Ok(()), apply: sale.set_room_options(*high_demand, message.as_deref(), *alias_secret, changes);
+    113 JoinWithNames "join_with_names" Partner Neither Repeated Join 3 =>
+        { visitor: VisitorId, class: u8, holders: Vec<Arc<Envelope>> }
+        seasons: Ok(()), apply: sale.join_with_names(request, (*visitor, *class), holders);
+    114 JoinWaitlist "join_waitlist" Partner Neither Repeated Other 3 =>
+        { contact: Arc<Envelope>, party: u8 }
+        seasons: Ok(()), apply: sale.join_waitlist(request, contact, *party);
+    115 EndTurn "end_turn" Partner Neither Repeated Other 3 =>
+        { visitor: VisitorId }
+        seasons: Ok(()), apply: sale.end_turn(request, *visitor);
+    117 DescribeCheckout "describe_checkout" Partner Neither Remembered Other 3 =>
+        {
+            order: OrderId,
+            /// `None` for a deal without a hold.
+            hold: Option<HoldId>,
+            contact: Option<Arc<Envelope>>,
+            holders: Vec<(u16, Arc<Envelope>)>,
+            /// See `Origin::Checkout`.
+            group: u64,
+        }
+        seasons: sale.check_unclaimed(*order),
+        apply: sale.describe_checkout(partner, (*order, *hold), contact.as_ref(), holders, *group);
+    // `GiveTicket` with the contact of the recipient.
+    118 SendTicket "send_ticket" Partner Neither Remembered Other 3 =>
+        { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, recipient: Arc<Envelope> }
+        seasons: sale.check_unpinned_order(*order),
+        apply: sale.send_ticket(partner, (*order, *place), holder.as_ref(), recipient);
+    119 DescribeVisitor "describe_visitor" Partner Neither Repeated Other 3 =>
+        { visitor: VisitorId, contact: Arc<Envelope> }
+        seasons: Ok(()), apply: sale.describe_visitor(partner, *visitor, contact);
+    120 DropCheckouts "drop_checkouts" Leader Neither Repeated Other 3 =>
+        { orders: Vec<OrderId> }
+        seasons: Ok(()), apply: sale.drop_checkouts(orders);
+    121 SetDefaultEmail "set_default_email" Leader Neither Repeated Other 3 =>
+        { destination: String }
+        seasons: Ok(()), apply: sale.set_default_email(destination);
+    122 RecordAttempts "record_attempts" Leader Neither Repeated Other 3 =>
+        { attempts: Attempts }
+        seasons: Ok(()), apply: sale.record_attempts(attempts);
+    123 ResolveMessages "resolve_messages" Operator Neither Remembered Other 3 =>
+        { resolution: Resolution }
+        seasons: Ok(()), apply: sale.resolve_messages(resolution);
+    124 ResendOrder "resend_order" Operator Neither Remembered Other 3 =>
+        { order: OrderId }
+        seasons: Ok(()), apply: sale.resend_order(partner, *order);
+    130 Import "import" Operator Frees Repeated Other 3 =>
+        { id: u128, step: Step }
+        seasons: Ok(()), apply: sale.import(request, *id, step, changes);
+    145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
+        { order: OrderId, amount: i64, tender: Tender }
+        seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
+    150 UndoScan "undo_scan" Operator Neither Remembered Other 3 =>
+        {
+            ticket: TicketNumber,
+            /// The scan's ID and gate, or `None` for the last scan.
+            scan: Option<(u64, String)>,
+        }
+        seasons: Ok(()), apply: sale.undo_scan(*ticket, scan.as_ref());
+    151 CheckOut "check_out" Operator Neither Repeated Other 3 =>
+        { tickets: Vec<TicketNumber> }
+        seasons: Ok(()), apply: sale.check_out(tickets);
+    160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
+        { ask: Box<CounterRefund> }
+        // Its quote needs the same checks, so it makes them itself.
+        seasons: Ok(()), apply: sale.refund_at_counter(ask, changes);
+    161 ExchangeAtCounter "exchange_at_counter" Operator Frees Remembered Other 3 =>
+        { ask: Box<CounterExchange> }
+        seasons: sale.check_unclaimed(ask.new_order), apply: sale.exchange_at_counter(ask, changes);
+    162 Rebook "rebook" Operator Frees Repeated Other 3 =>
+        { step: Box<RebookStep> }
+        // Its quote needs the same checks, so it makes them itself.
+        seasons: Ok(()), apply: sale.rebook(partner, step, changes);
+    170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
+        { order: OrderId, provider: Word, note: PaymentNote }
+        seasons: Ok(()), apply: sale.note_payment((*order, *provider), note, changes);
+    171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3 =>
+        { order: OrderId, charge: ChargeName, refund: OutsideRefund }
+        seasons: Ok(()), apply: sale.record_outside_refund(*order, charge, refund, changes);
+    172 StopRefund "stop_refund" Provider Neither Repeated Other 3 =>
+        { order: OrderId, charge: ChargeName, number: u16, reason: String, request_id: String }
+        seasons: Ok(()), apply: sale.stop_refund((*order, charge, *number), [reason, request_id], false);
+    173 DelayRefund "delay_refund" Provider Neither Repeated Other 3 =>
+        { order: OrderId, charge: ChargeName, number: u16, reason: String, request_id: String }
+        seasons: Ok(()), apply: sale.delay_refund((*order, charge, *number), [reason, request_id]);
+    174 RetryRefund "retry_refund" Operator Neither Remembered Other 3 =>
+        { order: OrderId, charge: ChargeName }
+        seasons: Ok(()), apply: sale.retry_refund(*order, charge);
+    175 RecordManualRefund "record_manual_refund" Operator Frees Remembered Other 3 =>
+        { order: OrderId, charge: ChargeName, amount: i64, reference: String, at_provider: bool, force: bool }
+        seasons: Ok(()),
+        apply: sale.record_manual_refund((*order, charge), (*amount, reference), (*at_provider, *force), changes);
+}
