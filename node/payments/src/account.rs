@@ -4,6 +4,7 @@
 //! Amounts on this side of the trait are minor units of ISO 4217. Calls block; the node runs them on threads of their own.
 
 mod alipay;
+mod compat;
 mod config;
 mod known;
 mod paypal;
@@ -28,18 +29,29 @@ use wire::Message;
 /// An order number that is never used, for testing credentials.
 const NO_ORDER: &str = "OnsaleCredentialsTest";
 
+/// Implement [`Account::begin_for`] or [`Account::begin`]. With neither, every payment is refused.
 pub trait Account: Send + Sync {
     /// Returns where the buyer pays. Calling it again never makes a second payment.
     fn begin(&self, terms: &Terms, until_s: u64) -> Result<Begun, Failure> {
         self.begin_for(terms, until_s, &Purchase::default())
     }
 
-    /// Like [`Account::begin`], and tells the provider what is bought.
-    fn begin_for(&self, terms: &Terms, until_s: u64, purchase: &Purchase)
-    -> Result<Begun, Failure>;
+    /// Like [`Account::begin`], and tells the provider what is bought. The default leaves that out.
+    fn begin_for(
+        &self,
+        terms: &Terms,
+        until_s: u64,
+        _purchase: &Purchase,
+    ) -> Result<Begun, Failure> {
+        compat::begin_once(self, terms, until_s)
+    }
 
-    /// Checks the credentials with requests that create nothing.
-    fn test(&self) -> Result<(), Failure>;
+    /// Checks the credentials with requests that create nothing. The default fails, because it has checked nothing.
+    fn test(&self) -> Result<(), Failure> {
+        Err(Failure::Refused(
+            "this account cannot test its credentials. Make a test payment instead".into(),
+        ))
+    }
 
     /// Returns how a payment stands that is still wanted, and captures money that the buyer has only approved.
     fn ask(&self, terms: &Terms) -> Result<Standing, Failure>;
