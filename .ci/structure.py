@@ -3,6 +3,7 @@
 - No crate depends on one that it must not know, directly or through others.
 - In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
 - Every log line of those layers names its target, so that moving a file does not break an operator's filter.
+- No source file, there or elsewhere, compares a log level with a number: the table of features names the levels.
 
 It reads paths in source code that rustfmt has formatted. It does not see a method call that needs no import.
 """
@@ -33,6 +34,8 @@ INLINE_MODULE = re.compile(r"^(?:pub\S* )?mod (\w+) \{$(.*?)^\}", re.MULTILINE |
 ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
 USE = re.compile(r"\buse ([^;]+);")
 UNTARGETED = re.compile(r"\b(?:trace|debug|info|warn|error)!\((?!\s*target:)")
+BARE_LEVEL = re.compile(r"level(?:\(\)|\.get\(\))?\s*(?:[<>]=?|[=!]=)\s*[1-9]|must_have_reached\(\d")
+SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src"]
 
 
 def imports(tree: str) -> Iterator[tuple[str, ModulePath]]:
@@ -112,7 +115,14 @@ class Crate:
                 yield "; ".join([arrows[user].pop(used) for user, used in pairwise(cycle)])
 
 
+def bare_levels(root: Path) -> Iterator[str]:
+    for file in sorted(file for directory in SOURCES for file in root.glob(f"{directory}/**/*.rs")):
+        for found in BARE_LEVEL.findall(COMMENT_OR_LITERAL.sub("", file.read_text())):
+            yield f"{file.relative_to(root)} has `{found}`: use a `Feature` from actors/domain/src/features.rs"
+
+
 def violations(root: Path) -> Iterator[str]:
+    yield from bare_levels(root)
     dependencies: dict[str, set[str]] = {}
     for file in sorted(root.glob("node/*/Cargo.toml")):
         manifest = tomllib.loads(file.read_text())

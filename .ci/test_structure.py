@@ -52,6 +52,11 @@ class Structure(unittest.TestCase):
     def test_indirect_dependency_is_refused(self):
         self.assertEqual(check({}, {"ctl": ["tools"], "tools": ["server"]}), "ctl must not depend on server")
 
+    def test_log_level_needs_a_name(self):
+        for code in ("self.level >= 3", "map.log_level()\n    < 2", "self.must_have_reached(3)"):
+            self.assertIn("use a `Feature`", check({"lib": code}))
+        self.assertEqual(check({"lib": "command.level() <= level // level >= 3"}), "")
+
     def test_log_line_needs_a_target(self):
         self.assertIn("LOG_TARGET", check({"lib": 'fn f() { tracing::warn!("x"); }'}))
         self.assertEqual(check({"lib": 'fn f() { tracing::warn!(\n    target: LOG_TARGET, "x"); }'}), "")
