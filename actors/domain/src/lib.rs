@@ -20,10 +20,12 @@
 //!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
 //!   image:      a point-in-time copy ──► state: restore, full hash
 //!   features:   which behaviour begins at which log level
+//!   legacy:     logic that only the logs of earlier releases need
 //!   invariants: what must always be true
 //! ```
 //!
-//! Only `sale`, `command` and `season` depend on each other. Shared types belong below the modules that use them.
+//! Only `sale`, `command` and `season` depend on each other, and `legacy` on the modules that call it.
+//! Shared types belong below the modules that use them.
 
 #![forbid(unsafe_code)]
 #![deny(
@@ -67,6 +69,7 @@ pub mod import;
 pub mod invariants;
 pub mod inventory;
 pub mod ledger;
+mod legacy;
 pub mod order;
 mod orders;
 pub mod outcome;

@@ -4,8 +4,8 @@
 //! Each rule sees what those before it have left. All amounts are whole minor units of one currency. The caller decides
 //! who may have a rule at all (a channel, members, a code), and says which are open.
 //!
-//! A list keeps the arithmetic with which it was set: `discount` for corrected lists, and `reduce` for those of log
-//! level 2.
+//! A list keeps the arithmetic with which it was set: `discount` for corrected lists, and `legacy::discounts` for
+//! those of log level 2.
 
 mod carry;
 mod discount;
@@ -17,7 +17,6 @@ mod offer;
 mod options;
 mod packing;
 mod plain;
-mod reduce;
 mod share;
 mod solver;
 mod tax;
@@ -33,6 +32,7 @@ pub use list::{
 pub use marks::Marks;
 pub use options::{PurchaseOptions, TicketChoice, Word};
 pub(crate) use plain::{part_of, sum};
+pub(crate) use share::share;
 pub use tax::{Per, Round, Taxes};
 pub(crate) use whole::times;
 pub use whole::{Basket, Off, Paid, Price, Spot};
@@ -184,19 +184,19 @@ pub enum Step {
 #[derive(Clone, Debug, Default)]
 pub struct Scratch {
     /// What the present rule takes off each ticket.
-    off: Vec<i64>,
+    pub(crate) off: Vec<i64>,
     /// Of several that stand side by side, the best.
-    best: Vec<i64>,
-    order: Vec<u16>,
-    rests: Vec<share::Rest>,
-    weights: Vec<i64>,
-    shares: Vec<i64>,
+    pub(crate) best: Vec<i64>,
+    pub(crate) order: Vec<u16>,
+    pub(crate) rests: Vec<share::Rest>,
+    pub(crate) weights: Vec<i64>,
+    pub(crate) shares: Vec<i64>,
     items: Vec<discount::Item>,
     taken: Vec<Off>,
 }
 
 impl Given<'_> {
-    fn stock_of(&self, rule: u8) -> Stock {
+    pub(crate) fn stock_of(&self, rule: u8) -> Stock {
         self.stock
             .get(usize::from(rule))
             .copied()
@@ -206,7 +206,7 @@ impl Given<'_> {
 
 impl Rule {
     /// Checks the conditions that do not depend on the tickets.
-    fn check_open(&self, number: u8, given: &Given<'_>) -> Result<(), Skip> {
+    pub(crate) fn check_open(&self, number: u8, given: &Given<'_>) -> Result<(), Skip> {
         if given.open.wrapping_shr(number.into()) & 1 == 0 {
             Err(Skip::NotOpen)
         } else if given.now_ms < self.from_ms || (1..=given.now_ms).contains(&self.until_ms) {
@@ -339,79 +339,22 @@ impl Terms {
         (given, context): (&Given<'_>, &discount::Context<'_>),
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
-        mut tell: impl FnMut(Step),
+        tell: impl FnMut(Step),
     ) {
-        if self.is_corrected && !self.rules.is_empty() {
-            return self.discount((given, context), tickets, scratch, tell);
-        }
-        let mut rules = (0_u8..).zip(&self.rules).peekable();
-        while let Some((number, rule)) = rules.next() {
-            let found = self.reduce(number, rule, given, tickets, scratch);
-            if rule.best_of.is_none() {
-                match found {
-                    Ok(_) => self.take_off(number, tickets, &scratch.off, &mut tell),
-                    Err(why) => tell(Step::Skipped { rule: number, why }),
-                }
-                continue;
-            }
-            // All of one name look at the same prices.
-            let mut best = found.ok().map(|sum| (sum, number));
-            core::mem::swap(&mut scratch.off, &mut scratch.best);
-            let mut skipped = [None; RULES_MAX];
-            let mut note = |number: u8, why: Option<Skip>| {
-                if let Some(place) = skipped.get_mut(usize::from(number)) {
-                    *place = why;
-                }
-            };
-            note(number, found.err());
-            let mut last = number;
-            while let Some((number, rule)) = rules.next_if(|(_, next)| next.best_of == rule.best_of)
-            {
-                last = number;
-                match self.reduce(number, rule, given, tickets, scratch) {
-                    Ok(sum) if best.is_none_or(|(most, _)| sum > most) => {
-                        best = Some((sum, number));
-                        core::mem::swap(&mut scratch.off, &mut scratch.best);
-                    }
-                    Ok(_) => {}
-                    Err(why) => note(number, Some(why)),
-                }
-            }
-            for number in number..=last {
-                let why = skipped.get(usize::from(number)).copied().flatten();
-                match best {
-                    Some((_, best)) if best == number => {
-                        self.take_off(number, tickets, &scratch.best, &mut tell);
-                    }
-                    _ => tell(Step::Skipped {
-                        rule: number,
-                        why: why.unwrap_or(Skip::BestOf),
-                    }),
-                }
-            }
+        if !self.is_corrected {
+            self.discount_at_level_2(given, tickets, scratch, tell);
+        } else if !self.rules.is_empty() {
+            self.discount((given, context), tickets, scratch, tell);
         }
     }
 
-    /// Takes it off as far as the floor allows.
-    fn take_off(&self, rule: u8, tickets: &mut [Ticket], off: &[i64], tell: &mut impl FnMut(Step)) {
-        let mut changes = false;
-        for ((at, ticket), off) in (0_u16..).zip(tickets).zip(off) {
-            let most = ticket.price.saturating_sub(self.floor).max(0);
-            let amount = (*off).min(most);
-            if amount > 0 {
-                ticket.price = ticket.price.saturating_sub(amount);
-                ticket.rules |= 1_u64.wrapping_shl(rule.into());
-                changes = true;
-                tell(Step::Off {
-                    rule,
-                    ticket: at,
-                    amount,
-                });
-            }
-        }
-        if !changes {
-            let why = Skip::Floor;
-            tell(Step::Skipped { rule, why });
-        }
+    /// What a percentage takes off a price: the rest is rounded to a step, halves up.
+    pub(crate) fn part(&self, price: i64, off_ppm: u32) -> i64 {
+        let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
+        let step = self.step.max(1);
+        let whole = i64::from(WHOLE_PPM).saturating_mul(step);
+        let (steps, rest) = share::divided(price, left_ppm, whole);
+        let rounded = steps.saturating_add(i64::from(rest >= whole.saturating_sub(rest)));
+        price.saturating_sub(rounded.saturating_mul(step))
     }
 }

@@ -64,18 +64,6 @@ impl Sale {
             .then_some("unpaid refunds are listed")
     }
 
-    /// Level 2 did not record what a return left on the accounts.
-    fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
-        self.case(order).is_some_and(|case| {
-            let lost = if self.is_paid(order) {
-                case.gone.len() as u32
-            } else {
-                self.issued(order)
-            };
-            lost > self.reversals(order).iter().map(|it| it.tickets).sum()
-        })
-    }
-
     /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost disputes.
     fn stray_shares(&self) -> Posted {
         let postings = self

@@ -5,7 +5,7 @@ pub(super) type Rest = (i64, u16);
 
 /// Shares `amount` by weight: whole units, and what is left over to the largest remainders, of equal ones to the
 /// earlier. Nobody gets anything where no weight is above 0.
-pub(super) fn share(amount: i64, weights: &[i64], rests: &mut Vec<Rest>, shares: &mut Vec<i64>) {
+pub(crate) fn share(amount: i64, weights: &[i64], rests: &mut Vec<Rest>, shares: &mut Vec<i64>) {
     shares.clear();
     rests.clear();
     let whole = weights

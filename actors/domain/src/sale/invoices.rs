@@ -4,7 +4,8 @@
 //! what is invoiced and what is paid becomes a credit note. No way of refunding therefore needs code of its own here.
 
 mod amounts;
-mod level_2;
+
+pub(crate) use amounts::{apportion, with_tax};
 
 use crate::after_sale::{
     Invoice, InvoiceAmounts, InvoiceKind, InvoicedOrder, OutboxEntry, OutboxTopic, Reversal,
@@ -173,7 +174,7 @@ impl Sale {
         }
     }
 
-    fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
+    pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
         let sections = self.sections_of(order).into_iter();
         let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
         Invoice {
@@ -203,7 +204,7 @@ impl Sale {
         }
     }
 
-    fn issue(&mut self, order: OrderId, document: Invoice) {
+    pub(crate) fn issue(&mut self, order: OrderId, document: Invoice) {
         if self.has_money_history(order) {
             // What level 2 retained is inferred from state that other orders can change.
             self.put_money(order, self.money_of(order));

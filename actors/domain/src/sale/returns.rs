@@ -7,7 +7,6 @@ mod premium;
 mod remainder;
 mod reversal;
 mod terms;
-mod unrecorded;
 
 pub use counter::CounterQuote;
 pub use overview::{BuyerTerms, DatedTier, TicketTerms};
@@ -15,7 +14,7 @@ pub use overview::{BuyerTerms, DatedTier, TicketTerms};
 use std::collections::BTreeMap;
 
 use super::postings::draw;
-use crate::after_sale::{Fund, LeaseStage, OutboxTopic, ReversalReason, Source, TicketRecord};
+use crate::after_sale::{Fund, LeaseStage, ReversalReason, Source, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::change::{Change, Fact, SeatState};
 use crate::features::Feature;
@@ -38,7 +37,7 @@ pub(crate) struct Leaving {
     pub(crate) staying: Vec<Ticket>,
     /// The price of those that stay.
     pub(crate) rest: Option<Price>,
-    shares: Shares,
+    pub(crate) shares: Shares,
     /// The order's funds less the price of what stays.
     pub(crate) worth: i64,
     /// The parts of that which the buyer gets.
@@ -274,45 +273,7 @@ impl Sale {
         (seats, credited)
     }
 
-    /// Debits the shares of the order's price in proportion to the refund, whatever was posted.
-    fn take_back_at_level_2(
-        &mut self,
-        leaving: Leaving,
-        credit: i64,
-        changes: &mut Vec<Change>,
-    ) -> (SeatRuns, Vec<Fund>) {
-        let (id, partner) = (leaving.order.id, leaving.order.partner);
-        let mut funds = self.funds(id);
-        let repaid = draw(&mut funds, leaving.refund().saturating_sub(credit));
-        let credited = draw(&mut funds, credit);
-        if !planted(Bug::KeptFeeRefundedLater) {
-            draw(&mut funds, leaving.kept());
-        }
-        let amount = sum(repaid.iter().map(|fund| fund.amount));
-        let now_ms = self.now_ms;
-        let by_partner = repaid.iter().filter(|fund| fund.source == Source::Partner);
-        self.change_case(id, |case| {
-            case.at_partner
-                .extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
-            case.funds = funds;
-            case.returned = case.returned.saturating_add(amount);
-        });
-        let currency = self.currency();
-        leaving.shares.debit(
-            &mut self.after_sale.ledger,
-            currency,
-            leaving.for_tickets,
-            leaving.for_fees,
-        );
-        let seats = self.vacate(leaving, changes);
-        for fund in repaid {
-            self.repay(partner, fund);
-        }
-        self.tell(id, OutboxTopic::Returned { amount, credit });
-        (seats, credited)
-    }
-
-    fn vacate(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
+    pub(crate) fn vacate(&mut self, leaving: Leaving, changes: &mut Vec<Change>) -> SeatRuns {
         let Leaving {
             order,
             tickets,

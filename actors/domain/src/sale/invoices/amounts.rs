@@ -44,7 +44,7 @@ impl Sale {
     }
 
     /// Divides `funds` among the tickets and fees of an order's price. Returns `None` if it has no price.
-    pub(super) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
+    pub(crate) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
         let priced = self.listed_price_of_order(order)?;
         let channel = self.seating.sold(self.orders.bill(order)?.sold)?.channel;
         let (list, mut listed) = (&priced.by.list, (*priced.price).clone());
@@ -187,12 +187,12 @@ fn merged(amounts: impl Iterator<Item = (u32, i64)>) -> BTreeMap<u32, i64> {
 }
 
 /// Returns a gross amount in millionths of its net amount.
-pub(super) fn with_tax(rate_ppm: u32) -> i64 {
+pub(crate) fn with_tax(rate_ppm: u32) -> i64 {
     WHOLE_PPM.saturating_add(rate_ppm).into()
 }
 
 /// Divides an amount by weight without losing a unit. If nothing has weight, the last key gets all of it.
-pub(super) fn apportion<K>(
+pub(crate) fn apportion<K>(
     amount: i64,
     weights: impl IntoIterator<Item = (K, i64)>,
 ) -> Vec<(K, i64)> {

@@ -110,11 +110,8 @@ impl Sale {
         let mut stays = rest.map_or(0, |rest| rest.funds).min(funds);
         let rest = rest.map(|rest| &rest.price);
         if !self.has(Feature::Reversals) {
-            let of_rest = rest.and_then(|rest| self.shares(order, rest, sections));
-            return (
-                funds.saturating_sub(stays),
-                self.shares_of(order).less(&of_rest.unwrap_or_default()),
-            );
+            let shares = self.shares_beyond_at_level_2(order, rest, sections);
+            return (funds.saturating_sub(stays), shares);
         }
         if self.chargeable(order, funds) == funds {
             stays = self.chargeable(order, stays);

@@ -162,6 +162,18 @@ impl Sale {
         self.change_case(order, |case| case.money = Some(Box::new(money)));
     }
 
+    /// Computes the money of an order that has no `OrderMoney` yet.
+    fn unrecorded_money(&self, order: OrderId) -> OrderMoney {
+        let mut money = OrderMoney {
+            posted: self.earned(order),
+            premium: self.unrecorded_premium(order),
+            first_discount: self.discount(order),
+            ..OrderMoney::default()
+        };
+        self.recover_level_2_money(order, &mut money);
+        money
+    }
+
     /// Records what the buyer of a new order paid to a seller above face value.
     pub(crate) fn note_premium(&mut self, order: OrderId, seller: OrderId, amount: i64) {
         if self.has(Feature::ResalePremiums) && amount > 0 {

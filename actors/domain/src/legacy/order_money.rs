@@ -1,4 +1,4 @@
-//! Finds the money of an order that has no `OrderMoney`: nothing has left it yet, or only at log level 2.
+//! Reconstructs the money of an order that was resold or refunded before `Feature::Reversals` recorded it.
 
 use crate::after_sale::{Deal, Fund, OrderMoney, Premium, Source};
 use crate::ids::OrderId;
@@ -7,13 +7,8 @@ use crate::price::sum;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn unrecorded_money(&self, order: OrderId) -> OrderMoney {
-        let mut money = OrderMoney {
-            posted: self.earned(order),
-            premium: self.unrecorded_premium(order),
-            first_discount: self.discount(order),
-            ..OrderMoney::default()
-        };
+    /// Corrects `money` by what returns at log level 2 posted and kept.
+    pub(crate) fn recover_level_2_money(&self, order: OrderId, money: &mut OrderMoney) {
         if self.has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
         {
@@ -27,11 +22,10 @@ impl Sale {
                 money.posted_for_kept = posted.less(&money.posted);
             }
         }
-        money
     }
 
     /// Only a payment through a provider names the seller.
-    pub(super) fn unrecorded_premium(&self, order: OrderId) -> Option<Premium> {
+    pub(crate) fn unrecorded_premium(&self, order: OrderId) -> Option<Premium> {
         let payment = self.payment(order)?;
         let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
             return None;

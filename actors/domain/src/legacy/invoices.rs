@@ -1,18 +1,16 @@
-//! Invoices that were requested at log level 2, which stored no documents. They are reconstructed from the outbox.
+//! Invoices that were requested before `Feature::StoredInvoices`. They are reconstructed from the outbox.
 
-use super::IssuedInvoice;
-use super::amounts::{apportion, with_tax};
 use crate::after_sale::{
     Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal,
     TaxSubtotal,
 };
 use crate::ids::OrderId;
 use crate::price::part_of;
-use crate::sale::Sale;
+use crate::sale::{IssuedInvoice, Sale, apportion, with_tax};
 
 impl Sale {
     /// Stores what is left of such an invoice, so that credit notes can refer to it.
-    pub(super) fn carry_invoice_over(&mut self, order: OrderId) {
+    pub(crate) fn carry_invoice_over(&mut self, order: OrderId) {
         if self.invoices(order).is_empty()
             && let Some(invoice) = self.level_2_remainder(order)
         {
@@ -51,7 +49,7 @@ impl Sale {
             .skip_while(|(_, topic)| !matches!(topic, OutboxTopic::Addressed { .. }))
     }
 
-    pub(super) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
+    pub(crate) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
         let order = self
             .nth_order(entry.subject)
             .filter(|_| entry.what.is_level_2_invoicing())?;

@@ -1,12 +1,89 @@
-//! What one rule would take off each ticket under a list of log level 2. Replay depends on these results, so they
-//! must not change. Corrected lists use `offer`.
+//! The discounts of a price list that was set before `Feature::CorrectedPrices`.
 
-use super::share::{divided, share};
-use super::{Given, Kind, Rule, Scratch, Skip, Terms, Ticket, WHOLE_PPM};
+use crate::price::{Given, Kind, RULES_MAX, Rule, Scratch, Skip, Step, Terms, Ticket, share};
 
 impl Terms {
+    /// Applies the rules in order, and reports every step.
+    pub(crate) fn discount_at_level_2(
+        &self,
+        given: &Given<'_>,
+        tickets: &mut [Ticket],
+        scratch: &mut Scratch,
+        mut tell: impl FnMut(Step),
+    ) {
+        let mut rules = (0_u8..).zip(self.rules()).peekable();
+        while let Some((number, rule)) = rules.next() {
+            let found = self.reduce(number, rule, given, tickets, scratch);
+            if rule.best_of.is_none() {
+                match found {
+                    Ok(_) => self.take_off(number, tickets, &scratch.off, &mut tell),
+                    Err(why) => tell(Step::Skipped { rule: number, why }),
+                }
+                continue;
+            }
+            // All of one name look at the same prices.
+            let mut best = found.ok().map(|sum| (sum, number));
+            core::mem::swap(&mut scratch.off, &mut scratch.best);
+            let mut skipped = [None; RULES_MAX];
+            let mut note = |number: u8, why: Option<Skip>| {
+                if let Some(place) = skipped.get_mut(usize::from(number)) {
+                    *place = why;
+                }
+            };
+            note(number, found.err());
+            let mut last = number;
+            while let Some((number, rule)) = rules.next_if(|(_, next)| next.best_of == rule.best_of)
+            {
+                last = number;
+                match self.reduce(number, rule, given, tickets, scratch) {
+                    Ok(sum) if best.is_none_or(|(most, _)| sum > most) => {
+                        best = Some((sum, number));
+                        core::mem::swap(&mut scratch.off, &mut scratch.best);
+                    }
+                    Ok(_) => {}
+                    Err(why) => note(number, Some(why)),
+                }
+            }
+            for number in number..=last {
+                let why = skipped.get(usize::from(number)).copied().flatten();
+                match best {
+                    Some((_, best)) if best == number => {
+                        self.take_off(number, tickets, &scratch.best, &mut tell);
+                    }
+                    _ => tell(Step::Skipped {
+                        rule: number,
+                        why: why.unwrap_or(Skip::BestOf),
+                    }),
+                }
+            }
+        }
+    }
+
+    /// Takes it off as far as the floor allows.
+    fn take_off(&self, rule: u8, tickets: &mut [Ticket], off: &[i64], tell: &mut impl FnMut(Step)) {
+        let mut changes = false;
+        for ((at, ticket), off) in (0_u16..).zip(tickets).zip(off) {
+            let most = ticket.price.saturating_sub(self.floor()).max(0);
+            let amount = (*off).min(most);
+            if amount > 0 {
+                ticket.price = ticket.price.saturating_sub(amount);
+                ticket.rules |= 1_u64.wrapping_shl(rule.into());
+                changes = true;
+                tell(Step::Off {
+                    rule,
+                    ticket: at,
+                    amount,
+                });
+            }
+        }
+        if !changes {
+            let why = Skip::Floor;
+            tell(Step::Skipped { rule, why });
+        }
+    }
+
     /// Fills `scratch.off` with what the rule takes off each ticket, and returns the sum.
-    pub(super) fn reduce(
+    fn reduce(
         &self,
         number: u8,
         rule: &Rule,
@@ -142,16 +219,6 @@ impl Terms {
         }
         let sum = off.iter().fold(0_i64, |sum, off| sum.saturating_add(*off));
         within(stock.budget, sum)
-    }
-
-    /// What a percentage takes off a price: the rest is rounded to a step, halves up.
-    pub(crate) fn part(&self, price: i64, off_ppm: u32) -> i64 {
-        let left_ppm = i64::from(WHOLE_PPM.saturating_sub(off_ppm));
-        let step = self.step.max(1);
-        let whole = i64::from(WHOLE_PPM).saturating_mul(step);
-        let (steps, rest) = divided(price, left_ppm, whole);
-        let rounded = steps.saturating_add(i64::from(rest >= whole.saturating_sub(rest)));
-        price.saturating_sub(rounded.saturating_mul(step))
     }
 }
 

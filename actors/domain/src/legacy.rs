@@ -1,0 +1,8 @@
+//! Logic that only the logs and data of earlier releases need. Replay depends on its results, so they must not change.
+//!
+//! Each module names the `Feature` that replaced it.
+
+mod discounts;
+mod invoices;
+mod order_money;
+mod returns;

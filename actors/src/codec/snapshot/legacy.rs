@@ -1,0 +1,138 @@
+//! The snapshot format before `Feature::SnapshotChapters`: one `onsale.log.v1.SaleContents` message for a whole sale.
+
+use domain::ids::Revision;
+use domain::rejection::Phase;
+use domain::sale::FIRST_LEVEL;
+use domain::state::SaleState;
+use domain::{FeedState, PricesState, Sale, TicketCodes};
+use proto::log::v1 as log;
+
+use super::{
+    Unreadable, ended_hold, hold, inconsistent, order, pack, planes_from_proto, planes_to_proto,
+    put_ended, put_hold, put_order, put_rejection, put_success, put_watermark,
+    remembered_rejection, success, unpack, watermark,
+};
+use crate::codec::{rules, venue, waiting_room};
+
+/// The message of the first release, with the hash over all that it holds.
+pub fn to_proto(state: &SaleState) -> log::SaleContents {
+    let SaleState {
+        venue,
+        rules,
+        hash_seed,
+        phase,
+        now_ms,
+        revision,
+        digest,
+        level: _,
+        planes,
+        holds,
+        orders,
+        ended: _,
+        successes,
+        rejections,
+        watermarks,
+        room,
+        // Not at log level 1.
+        purposes: _,
+        note: _,
+        trail: _,
+        prices: _,
+        gate: _,
+        payments: _,
+        feed: _,
+        office: _,
+        seasons: _,
+        vault: _,
+    } = state;
+    log::SaleContents {
+        venue: Some(venue::to_proto(venue)),
+        rules: Some(rules::to_proto(rules)),
+        hash_seed: *hash_seed,
+        phase: phase.number() as u32,
+        now_ms: *now_ms,
+        revision: revision.0,
+        digest: *digest,
+        planes: planes.iter().map(planes_to_proto).collect(),
+        holds: pack(holds, put_hold),
+        orders: pack(orders, put_order),
+        ended: pack(&state.released_endings(), put_ended),
+        successes: pack(successes, put_success),
+        rejections: pack(rejections, put_rejection),
+        watermarks: pack(watermarks, put_watermark),
+        full_hash: state.released_hash(),
+        room: room.as_ref().map(waiting_room::to_proto),
+    }
+}
+
+/// Restores a sale and proves by its hash that nothing was lost on the way.
+pub fn restore(contents: &log::SaleContents) -> Result<Sale, Unreadable> {
+    let log::SaleContents {
+        venue: stored_venue,
+        rules: stored_rules,
+        hash_seed,
+        phase,
+        now_ms,
+        revision,
+        digest,
+        planes,
+        holds,
+        orders,
+        ended,
+        successes,
+        rejections,
+        watermarks,
+        full_hash,
+        room: stored_room,
+    } = contents;
+    let state = SaleState {
+        venue: stored_venue
+            .as_ref()
+            .and_then(venue::from_proto)
+            .ok_or(Unreadable::Field("venue"))?,
+        rules: stored_rules
+            .as_ref()
+            .and_then(rules::from_proto)
+            .ok_or(Unreadable::Field("rules"))?,
+        hash_seed: *hash_seed,
+        phase: Phase::from_number(u64::from(*phase)).ok_or(Unreadable::Field("phase"))?,
+        now_ms: *now_ms,
+        revision: Revision(*revision),
+        digest: *digest,
+        level: FIRST_LEVEL,
+        planes: planes
+            .iter()
+            .map(planes_from_proto)
+            .collect::<Option<_>>()
+            .ok_or(Unreadable::Field("planes"))?,
+        holds: unpack(holds, hold).ok_or(Unreadable::Field("holds"))?,
+        orders: unpack(orders, order).ok_or(Unreadable::Field("orders"))?,
+        ended: unpack(ended, ended_hold).ok_or(Unreadable::Field("ended"))?,
+        successes: unpack(successes, success).ok_or(Unreadable::Field("successes"))?,
+        rejections: unpack(rejections, remembered_rejection)
+            .ok_or(Unreadable::Field("rejections"))?,
+        watermarks: unpack(watermarks, watermark).ok_or(Unreadable::Field("watermarks"))?,
+        room: match stored_room {
+            Some(room) => Some(waiting_room::from_proto(room).ok_or(Unreadable::Field("room"))?),
+            None => None,
+        },
+        purposes: Vec::new(),
+        prices: PricesState::default(),
+        gate: TicketCodes::default(),
+        payments: Vec::new(),
+        feed: FeedState::default(),
+        office: None,
+        seasons: Vec::new(),
+        vault: None,
+        note: String::new(),
+        trail: Vec::new(),
+    };
+    let sale = Sale::restore(state).map_err(inconsistent)?;
+    match sale.export().released_hash() {
+        restored if restored == *full_hash => Ok(sale),
+        restored => Err(Unreadable::Hash {
+            stored: *full_hash,
+            restored,
+        }),
+    }
+}
