@@ -18,7 +18,7 @@ pub type Level = u32;
 pub const FIRST: Level = 1;
 
 /// The highest level that this version knows.
-pub const HIGHEST: Level = 3;
+pub const HIGHEST: Level = 4;
 
 // The levels of the features that this crate implements. `actors` asserts that they match `domain::Feature`.
 #[doc(hidden)]
@@ -35,7 +35,8 @@ pub const fn release(level: Level) -> &'static str {
     match level {
         ..=FIRST => "0.1.0",
         2 => "0.2.0",
-        _ => "0.3.0",
+        3 => "0.3.0",
+        _ => "0.4.0",
     }
 }
 

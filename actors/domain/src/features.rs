@@ -126,6 +126,9 @@ features! {
     3 DefaultReminders "An event with a waiting room or a sales window accepts requests for a reminder.";
     3 DefaultEmails "A new event emails its buyers unless its policy says otherwise.";
     3 RetryLists "A message that failed is stored and retried without delaying other orders.";
+
+    // Release 0.4.
+    4 LedgerDigest "Replica digests cover the ledger.";
 }
 
 impl Feature {

@@ -12,6 +12,9 @@ pub(crate) use shares::{KnownShares, Parties, Shares};
 
 use std::sync::Arc;
 
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::digest::mix;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::{ChargeDisposition, DisputeStage, Payment};
 use crate::pieces::Pieces;
@@ -65,6 +68,7 @@ pub struct Leg {
     pub amount: i64,
 }
 
+/// Why money moved. Digests include the position of a variant, so a new one goes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     Sale,
@@ -111,6 +115,9 @@ pub struct Ledger {
     postings: Pieces<Posting>,
     /// Derived from the postings, and sorted by `Leg::rank`, which stands beside each.
     balances: Vec<(u64, Leg)>,
+    /// The sum of a hash of each provider and each posting with its number. It is derived, so a restored ledger has the
+    /// same one. Backups record digests, so the hashes must not change.
+    digest: u64,
     /// Empty between commands.
     drafted: Vec<Leg>,
 }
@@ -134,7 +141,8 @@ impl Account {
 }
 
 impl Leg {
-    /// Returns a number that compares as `(currency, account)` does, but in one instruction.
+    /// Returns a number that compares as `(currency, account)` does, but in one instruction. Digests include it,
+    /// so a new kind of account goes last.
     #[inline]
     fn rank(&self) -> u64 {
         let (kind, number) = match self.account {
@@ -173,14 +181,19 @@ impl Posting {
 
 impl Ledger {
     pub(crate) fn new(providers: Vec<Word>, postings: Vec<Posting>) -> Ledger {
-        let mut ledger = Ledger {
-            providers,
-            ..Ledger::default()
-        };
+        let mut ledger = Ledger::default();
+        for name in providers {
+            ledger.add_provider(name);
+        }
         postings
             .into_iter()
             .for_each(|posting| ledger.keep(posting));
         ledger
+    }
+
+    #[inline]
+    pub(crate) fn digest(&self) -> u64 {
+        self.digest
     }
 
     pub fn providers(&self) -> &[Word] {
@@ -235,9 +248,15 @@ impl Ledger {
         let known = self.providers.iter().position(|known| *known == name);
         let number = known.unwrap_or(self.providers.len());
         if known.is_none() {
-            self.providers.push(name);
+            self.add_provider(name);
         }
         number as u32
+    }
+
+    fn add_provider(&mut self, name: Word) {
+        let hash = xxh3_64_with_seed(name.as_str().as_bytes(), self.providers.len() as u64);
+        self.digest = self.digest.wrapping_add(hash);
+        self.providers.push(name);
     }
 
     pub(crate) fn draft(&mut self, account: Account, currency: Currency, amount: i64) {
@@ -354,10 +373,15 @@ impl Ledger {
 
     #[inline]
     fn keep(&mut self, posting: Posting) {
+        let order = posting.order.0;
+        let number_and_cause = (self.postings.len() as u64) << 8 | posting.cause as u64;
+        let mut hash =
+            mix(number_and_cause, posting.at_ms) ^ mix(order as u64, (order >> 64) as u64);
         // Both lists are sorted, and a sale usually moves every account, so the next balance is tried first.
         let mut at = 0;
         for leg in posting.legs.iter() {
             let rank = leg.rank();
+            hash = mix(hash ^ rank, leg.amount as u64);
             if (self.balances.get(at)).is_none_or(|(known, _)| *known != rank) {
                 at = self.balances.partition_point(|(known, _)| *known < rank);
             }
@@ -369,6 +393,7 @@ impl Ledger {
             }
             at = at.saturating_add(1);
         }
+        self.digest = self.digest.wrapping_add(hash);
         self.postings.push(posting);
     }
 }
@@ -399,5 +424,30 @@ mod tests {
                 assert_eq!(a.rank().cmp(&b.rank()), expected, "{a:?} and {b:?}");
             }
         }
+    }
+
+    #[test]
+    fn digest_keeps_its_released_value() {
+        let accounts =
+            (1..=14_u8).map(|kind| Account::take(&mut (kind, 7_u32).to_bytes().as_slice()));
+        let legs: Arc<[Leg]> = accounts
+            .flatten()
+            .zip(-5..)
+            .map(|(account, amount)| Leg {
+                account,
+                currency: *b"EUR",
+                amount,
+            })
+            .collect();
+        let causes = (1..=10_u8).filter_map(|cause| Cause::take(&mut [cause].as_slice()));
+        let postings = causes.map(|cause| Posting {
+            at_ms: 1_000,
+            cause,
+            order: OrderId(3 << 64 | 5),
+            legs: Arc::clone(&legs),
+        });
+        let ledger = Ledger::new(Vec::from_iter(Word::new("stripe")), postings.collect());
+        assert_eq!((legs.len(), ledger.postings_len()), (14, 10));
+        assert_eq!(ledger.digest(), 0x632b_243f_2166_33ee);
     }
 }

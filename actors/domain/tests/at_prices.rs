@@ -20,6 +20,7 @@ use domain::{PriceList, Sale, invariants};
 
 mod buyers;
 mod conditions;
+mod digest;
 mod parting;
 
 const ADULT: u16 = 0;

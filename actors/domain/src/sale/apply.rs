@@ -75,7 +75,8 @@ impl Sale {
         self.changing || self.seating.is_picking()
     }
 
-    /// A rolling digest over all commands and outcomes so far.
+    /// Returns a rolling digest of all commands, their outcomes and the totals of holds. From log level 4 on, each command
+    /// also adds the whole ledger.
     pub fn digest(&self) -> u64 {
         self.digest
     }
@@ -171,6 +172,10 @@ impl Sale {
                 let [kind, first, second] = rejection_words(*rejection);
                 digest = mix(mix(digest ^ kind, first), second ^ self.revision.0);
             }
+        }
+        // Replicas raise an idle sale's level at different times, so only a command may change the digest.
+        if self.has(Feature::LedgerDigest) {
+            digest = mix(digest, self.after_sale.ledger.digest());
         }
         self.digest = digest;
     }
