@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use domain::Feature;
 use domain::after_sale::GroupStage;
 use domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
 use domain::ids::{BuyerId, HoldId, OrderId};
@@ -13,7 +14,7 @@ use domain::sale::HoldNow;
 use domain::vault::{Envelope, Terms};
 
 use crate::policy::contacts::email;
-use crate::policy::shop::{DAY_MS, Dice, PARTNER, PRICES, Shop, charge};
+use crate::policy::shop::{DAY_MS, Dice, NEWEST, PARTNER, PRICES, Shop, charge};
 use crate::policy::vault::sealed;
 
 const LIST: &str = r#"currency = "EUR"
@@ -57,7 +58,7 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
         "",
         "pass = { section = 'A', includes = ['B'] }\naddition = { section = 'C' }",
     ] {
-        let (mut shop, mut dice, mut accepted) = (Shop::at_level(3, LIST, policy), Dice(1), 0);
+        let (mut shop, mut dice, mut accepted) = (Shop::at_level(NEWEST, LIST, policy), Dice(1), 0);
         shop.ask(Command::SetRules(Box::new(SaleRules {
             buyer_limit: 8,
             ..shop.sale.rules().clone()
@@ -113,19 +114,19 @@ fn changed_hold_keeps_its_prices_unless_they_have_fallen() {
     let early = format!(
         "type = {{ id = 'adult' }}\nrule = {{ id = 'early', kind = 'percent', off = 10, until = {end} }}"
     );
-    let mut shop = Shop::at_level(3, &list(100, &early), "");
+    let mut shop = Shop::at_level(NEWEST, &list(100, &early), "");
     let hold = shop.hold(0, 1, "");
     shop.now_ms += 2_000;
     assert_eq!(resize(&mut shop, hold, 3), Ok(27_000));
     for (price, expected) in [(200, 18_000), (50, 10_000)] {
-        let other = Shop::at_level(3, &list(price, &early), "");
+        let other = Shop::at_level(NEWEST, &list(price, &early), "");
         shop.ask(Command::SetPrices(other.sale.price_list().unwrap().1))
             .unwrap();
         assert_eq!(resize(&mut shop, hold, 2), Ok(expected));
     }
 
     let mut shop = Shop::at_level(
-        3,
+        NEWEST,
         &list(100, &format!("type = {{ id = 'adult', until = {end} }}")),
         "",
     );
@@ -172,7 +173,7 @@ fn payment_joins_the_group_of_its_checkout_unless_that_is_closed() {
 
 #[test]
 fn postage_is_charged_only_for_paper_and_stays_when_tickets_go() {
-    let mut shop = Shop::at_level(3, LIST, "");
+    let mut shop = Shop::at_level(NEWEST, LIST, "");
     let hold = shop.hold(0, 4, "");
     assert_eq!(total(&shop, hold), 36_000);
     let delivery = |by_post| {
@@ -238,7 +239,7 @@ fn reused_hold_id_reports_its_latest_ending_from_level_3() {
         .unwrap();
         assert_eq!(
             matches!(shop.sale.hold_now(hold), HoldNow::Ordered(_)),
-            level == 3
+            shop.sale.has(Feature::LatestHoldEnding)
         );
 
         shop.ask(Command::PlaceHold(again)).unwrap();
@@ -255,7 +256,7 @@ fn person(document: &str) -> Arc<Envelope> {
 }
 
 fn with_high_demand(policy: &str) -> Shop {
-    let mut shop = with_real_names(3, policy);
+    let mut shop = with_real_names(NEWEST, policy);
     // The switch itself needs a waiting room, which these tests would only have to pass.
     let mut state = shop.sale.export();
     state

@@ -13,7 +13,7 @@ use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan};
 use domain::{Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, charge};
 use crate::policy::vault::{named, sealed};
 
 const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
@@ -96,7 +96,7 @@ fn payment_applies_contact_and_holders_once_even_if_it_is_late() {
 #[test]
 fn free_order_gets_its_contact_at_once() {
     let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 0, B = 1, C = 1 }";
-    let mut shop = Shop::at_level(3, prices, POLICY);
+    let mut shop = Shop::at_level(NEWEST, prices, POLICY);
     let order = check_out(&mut shop);
     assert_is_adas(&shop.sale, order);
 }
@@ -265,7 +265,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         })
         .into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     shop.set_policy("post = 'mail'");
     let plan = Plan {
         lobby_at_ms: shop.now_ms,

@@ -13,14 +13,14 @@ use domain::rejection::Rejection;
 use domain::till::{Method, Tender};
 use domain::vault::Envelope;
 
-use crate::policy::shop::{PARTNER, Shop, charge};
+use crate::policy::shop::{NEWEST, PARTNER, Shop, charge};
 
 const PRICES: &str = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 200, C = 40 }\nfee = { name = 'Booking', amount = 3, per = 'ticket' }";
 const HALF: &str = "returns.refund_tiers = [{ before = '1 h', percent = 50 }]\n";
 
 fn open() -> Shop {
     Shop::at_level(
-        3,
+        NEWEST,
         PRICES,
         &format!("{HALF}returns.exchange = {{ before = '1 h', fee = 2 }}"),
     )
@@ -259,7 +259,7 @@ fn exchange_follows_the_policy_unless_it_is_overridden() {
         exchange(&mut shop, order, section, is_overridden, difference).unwrap();
         assert_eq!(takings(&shop, Method::Cash), 20_600 + difference);
     }
-    let mut shop = Shop::at_level(3, PRICES, HALF);
+    let mut shop = Shop::at_level(NEWEST, PRICES, HALF);
     let order = shop.buy(1, "");
     assert_eq!(
         exchange(&mut shop, order, 1, false, 10_000),
@@ -363,7 +363,7 @@ fn new_order_pays_nothing_out_until_the_old_event_has_agreed() {
 #[test]
 fn counter_owes_the_cash_of_a_twice_exchanged_online_order() {
     let mut shop = Shop::at_level(
-        3,
+        NEWEST,
         PRICES,
         "returns = { refund_tiers.before = 0, booking_fees_too = true }",
     );

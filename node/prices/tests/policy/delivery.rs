@@ -5,7 +5,7 @@ use domain::command::Service::*;
 use domain::command::{Attempts, Command, Resolution};
 use domain::ids::OrderId;
 
-use crate::policy::shop::Shop;
+use crate::policy::shop::{NEWEST, Shop};
 use crate::policy::vault::sealed;
 
 fn set_default(shop: &mut Shop, name: &str) {
@@ -79,7 +79,7 @@ fn select(sequence: u32) -> Resolution {
 #[test]
 fn an_event_from_before_the_upgrade_emails_nobody() {
     let mut shop = Shop::at_level(2, crate::policy::shop::PRICES, "");
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     shop.set_policy("transfer = 'gift'");
     buy_with_address(&mut shop);
     assert_eq!((names(&shop).len(), shop.sale.news_len()), (0, 0));

@@ -15,7 +15,7 @@ use domain::ledger::Account;
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
 
-use crate::policy::shop::{DAY_MS, PARTNER, START_MS, Shop, charge, read};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, START_MS, Shop, charge, read};
 
 const HALF: &str = "kind = 'percent', off = 50, codes = 'X'";
 const FOUR: &str = "kind = 'bundle', of = { adult = 4 }, price = 320";
@@ -211,7 +211,7 @@ fn a_discount_follows_its_rule_to_other_prices() {
         ("kind = 'set', price = 30, codes = 'X'", 13_000, 3_000),
     ] {
         let totals = [1, 2].map(|section| {
-            let mut shop = open(3, rule, "");
+            let mut shop = open(NEWEST, rule, "");
             let old = shop.buy(1, "X");
             by_seats(&mut shop, old, 0, section).unwrap();
             spent(&shop)
@@ -225,7 +225,11 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
     for limit in ["uses", "uses_per_buyer", "uses_per_code"] {
         for split in [by_seats, by_hold, by_resale] {
             for (uses, next) in [(1, 10_000), (2, 5_000)] {
-                let mut shop = open(3, &format!("{HALF}, {limit} = {uses}"), "transfer = 'free'");
+                let mut shop = open(
+                    NEWEST,
+                    &format!("{HALF}, {limit} = {uses}"),
+                    "transfer = 'free'",
+                );
                 let old = shop.buy(2, "X");
                 let new = split(&mut shop, old, 0, 0).unwrap();
                 assert_eq!(price_with_code(&shop), next, "{limit}");
@@ -291,7 +295,7 @@ fn an_exchange_refunds_fees_only_if_a_return_would() {
         let policy = format!(
             "{EXCHANGE}returns.refund_tiers.before = 0\nreturns.booking_fees_too = {with_fees}"
         );
-        let mut shop = Shop::at_level(3, prices, &policy);
+        let mut shop = Shop::at_level(NEWEST, prices, &policy);
         let old = shop.buy(1, "");
         by_seats(&mut shop, old, 0, 2).unwrap();
         assert_eq!(shop.owed(old), refund);
@@ -329,7 +333,7 @@ fn a_later_slot_does_not_reopen_a_tier() {
         sold_until_ms: starts_ms,
     });
     for (days_left, kept) in [(8, Some(0)), (7, Some(10_000)), (1, None)] {
-        let mut shop = open(3, HALF, "");
+        let mut shop = open(NEWEST, HALF, "");
         shop.serve(Service::SetPolicy {
             policy: Arc::new(policy.clone()),
         })
@@ -345,7 +349,7 @@ fn a_later_slot_does_not_reopen_a_tier() {
 #[test]
 fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
     let mut shop = open(
-        3,
+        NEWEST,
         HALF,
         "entry = [{ sections = 'A' }, { sections = 'B', until = 2026-09-04T19:00:00Z }]",
     );

@@ -18,7 +18,7 @@ use domain::rules::SaleRules;
 use domain::{Sale, invariants};
 use prices::policy::Known;
 
-use crate::policy::shop::{PARTNER, moment};
+use crate::policy::shop::{NEWEST, PARTNER, moment};
 
 pub fn file(folder: &str, example: &str) -> String {
     let path = format!(
@@ -100,7 +100,7 @@ impl House {
             ..Known::default()
         };
         let mut sale = Sale::new(&venue, rules, 1).unwrap();
-        sale.raise_level(3);
+        sale.raise_level(NEWEST);
         let mut house = House {
             sale,
             now_ms: at(now),

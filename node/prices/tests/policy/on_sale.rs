@@ -14,7 +14,7 @@ use domain::sale::Enquiry;
 use domain::waiting_room::{LaneRules, Plan, shuffle::Seed};
 use domain::{Dispute, DisputeStage, Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, PARTNER, PRICES, Shop, charge, read};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, Shop, charge, read};
 
 const POLICY: &str = "transfer = 'free'\nsellers = { partner = 1, kind = 'point of sale' }\n";
 const OFFERED: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -338,7 +338,7 @@ fn every_way_passes_the_same_guards() {
 
 #[test]
 fn an_offer_can_be_withdrawn_after_the_close() {
-    let Scene { mut shop, old, .. } = Scene::new(3, "closed");
+    let Scene { mut shop, old, .. } = Scene::new(NEWEST, "closed");
     shop.serve(Service::OfferTicket {
         order: old,
         place: 0,
@@ -405,7 +405,7 @@ fn a_season_part_is_returned_alone_only_after_a_postponement() {
 
 #[test]
 fn a_change_of_prices_cannot_bypass_the_entry_rules() {
-    let mut scene = Scene::new(3, "other type");
+    let mut scene = Scene::new(NEWEST, "other type");
     assert_eq!(
         scene.shop.sale.tickets_without_entry(),
         [("adult".to_owned(), vec![0, 1, 2])]
@@ -431,7 +431,7 @@ fn every_way_respects_the_sales_window() {
         ("before window", "NNN ...... NNN ."),
         ("after window", "NNN ...... NNN N"),
     ] {
-        let scene = Scene::new(3, situation);
+        let scene = Scene::new(NEWEST, situation);
         let attempt = |way: &&str| letter(scene.clone().attempt(way));
         assert_eq!(
             WAYS.map(|ways| String::from_iter(ways.iter().map(attempt)))
@@ -446,7 +446,7 @@ fn every_way_respects_the_sales_window() {
 fn an_entry_rule_that_misses_the_event_is_noticed() {
     let is_late = |rule: &str| {
         let policy = format!("time_zone = 'Europe/Berlin'\n[[entry]]\n{rule}");
-        Shop::at_level(3, PRICES, &policy)
+        Shop::at_level(NEWEST, PRICES, &policy)
             .sale
             .has_entry_only_after_event()
     };
@@ -476,7 +476,7 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
             "...",
         ),
     ] {
-        let mut scene = Scene::new(3, "open");
+        let mut scene = Scene::new(NEWEST, "open");
         let starts_at_ms = scene.shop.sale.event_starts_ms();
         let schedule = domain::schedule::Schedule {
             starts_at_ms,

@@ -10,7 +10,7 @@ use domain::rules::SaleRules;
 use domain::sale::Enquiry;
 
 use crate::policy::house::{House, at};
-use crate::policy::shop::{PARTNER, Shop, moment};
+use crate::policy::shop::{NEWEST, PARTNER, Shop, moment};
 
 const HEAD: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }, { id = 'car' }]
 prices = { A = { adult = 100 }, B = { adult = 50 }, C = 10 }\n";
@@ -19,7 +19,7 @@ prices = { A = { adult = 100 }, B = { adult = 50 }, C = 10 }\n";
 fn percentage_fees_are_posted_and_returned_with_their_tickets() {
     let fees = "step = 0.05\ntax = { rate = 8.1, included = false }
 fee = [{ name = 'a', amount = '5%' }, { name = 'b', amount = '1%', per = 'order' }]";
-    let mut shop = Shop::at_level(3, &format!("{HEAD}{fees}"), "");
+    let mut shop = Shop::at_level(NEWEST, &format!("{HEAD}{fees}"), "");
     let order = shop.buy(3, "");
     // The tax on 318.00 is 25.758, on 212.00 it is 17.172, and on 106.00 it is 8.586.
     shop.has_posted("Provider 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
@@ -34,7 +34,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     );
     let mut shop = Shop::at_level(2, &source, "");
     let before = shop.buy(5, "");
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     let between = shop.buy(5, "");
     let list = prices::PriceList::read(&source, moment).unwrap().list;
     let set = Command::SetPrices(Arc::new(domain::PriceList { list, source }));
@@ -241,7 +241,11 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
         ("kind = 'percent', off = 20, uses = 4", 16_000),
         ("kind = 'percent', off = 20, budget = 160", 16_000),
     ] {
-        let mut shop = Shop::at_level(3, &format!("{HEAD}rule = {{ id = 'early', {rule} }}"), "");
+        let mut shop = Shop::at_level(
+            NEWEST,
+            &format!("{HEAD}rule = {{ id = 'early', {rule} }}"),
+            "",
+        );
         let totals = [(); 6].map(|()| {
             let order = shop.buy(2, "");
             shop.sale.price_of_order(order).unwrap().price.total

@@ -9,9 +9,9 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::{PurchaseOptions, Skip, TicketChoice, Word};
 use domain::promo_codes::{CodeState, Target, TargetKind};
 use domain::rejection::Rejection;
-use domain::{PriceList, TicketNumber};
+use domain::{Feature, PriceList, TicketNumber};
 
-use super::shop::{DAY_MS, PRICES, Shop, moment};
+use super::shop::{DAY_MS, NEWEST, PRICES, Shop, moment};
 
 const LIST: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "guest", codes = "G", uses_per_code = 1 }]
@@ -27,7 +27,7 @@ rule = [
 fn shop() -> Shop {
     let policy =
         "handover = 'free'\n[returns]\nladder = [{ before = '0' }]\nexchange = { before = '0' }";
-    Shop::at_level(3, LIST, policy)
+    Shop::at_level(NEWEST, LIST, policy)
 }
 
 fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
@@ -37,7 +37,8 @@ fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
 
 fn set(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejection> {
     let mut list = prices::PriceList::read(text, moment).unwrap().list;
-    list.terms.set_corrected(shop.sale.level() >= 3);
+    list.terms
+        .set_corrected(shop.sale.has(Feature::CorrectedPrices));
     shop.ask(Command::SetPrices(Arc::new(PriceList { list, source })))
 }
 
@@ -230,7 +231,7 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
                 set(shop, PRICES, source.clone()),
                 Err(Rejection::TooManyPriceLists)
             );
-            shop.sale.raise_level(3);
+            shop.sale.raise_level(NEWEST);
         }
         set(shop, PRICES, source).unwrap();
         orders.push(shop.buy(2, "TEN"));

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
 use domain::command::{Command, Service};
 use domain::ids::VisitorId;
 use domain::rejection::Rejection;
@@ -11,9 +10,10 @@ use domain::vault::Envelope;
 use domain::venue::{SectionPlan, Venue};
 use domain::waiting_room::shuffle::{self, Seed};
 use domain::waiting_room::{LaneRules, Plan, Status, Turn, merkle};
+use domain::{Feature, Sale};
 
 use crate::policy::contacts::{email, to_guests};
-use crate::policy::shop::{DAY_MS, PARTNER, Shop};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, Shop};
 use crate::policy::vault::{named, sealed};
 
 const ADA: VisitorId = VisitorId(1);
@@ -30,7 +30,7 @@ fn announced(level: u32) -> Shop {
         .into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
     shop.sale.raise_level(level);
-    if level >= 3 {
+    if shop.sale.has(Feature::CorrectedPrices) {
         shop.set_policy("post = 'mail'\nhandover = 'free'");
         shop.ask(Command::SetPrices(prices)).unwrap();
     }
@@ -109,7 +109,10 @@ fn missed_turn_joins_again_after_leaving_from_level_3() {
         admit(&mut shop);
         let (status, room) = (status(&shop), shop.sale.room().unwrap());
         assert_eq!((status.number, status.rank), (number, number));
-        assert_eq!(matches!(status.turn, Turn::Admitted { .. }), level == 3);
+        assert_eq!(
+            matches!(status.turn, Turn::Admitted { .. }),
+            shop.sale.has(Feature::RejoiningQueue)
+        );
         assert_eq!((room.census().expired, room.census().left), (1, 0));
         shuffle::verify(&room.evidence(), &room.lines()).unwrap();
     }
@@ -117,7 +120,7 @@ fn missed_turn_joins_again_after_leaving_from_level_3() {
 
 #[test]
 fn repeated_rejoin_takes_one_new_place() {
-    let shop = &mut with_lobby(3);
+    let shop = &mut with_lobby(NEWEST);
     for number in 0..2 {
         for _ in 0..3 {
             shop.serve(Service::EndTurn { visitor: ADA }).unwrap();
@@ -133,7 +136,7 @@ fn repeated_rejoin_takes_one_new_place() {
 
 #[test]
 fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
-    let shop = &mut with_lobby(3);
+    let shop = &mut with_lobby(NEWEST);
     switch(shop, true).unwrap();
     join(shop, 1, &["Ada"]).unwrap();
     switch(shop, false).unwrap();
@@ -157,7 +160,7 @@ fn evidence_of_high_demand_lists_aliases_that_each_visitor_can_check() {
 
 #[test]
 fn high_demand_tightens_the_event_before_anybody_joins() {
-    let mut shop = with_lobby(3);
+    let mut shop = with_lobby(NEWEST);
     switch(&mut shop, true).unwrap();
     let plan = shop.sale.room().unwrap().plan();
     let lanes: Vec<_> = plan
@@ -200,7 +203,7 @@ fn high_demand_tightens_the_event_before_anybody_joins() {
 
 #[test]
 fn document_enters_once_and_names_of_a_place_never_change() {
-    let shop = &mut with_lobby(3);
+    let shop = &mut with_lobby(NEWEST);
     let nameless = Service::JoinWithNames {
         visitor: ADA,
         class: 0,
@@ -242,7 +245,7 @@ fn notified(shop: &mut Shop) -> Vec<Arc<Envelope>> {
 
 #[test]
 fn waiting_list_notifies_the_oldest_parties_that_fit_once() {
-    let mut shop = announced(3);
+    let mut shop = announced(NEWEST);
     shop.ask(Command::OpenSale).unwrap();
     let [hold, ..] = [0, 1, 2].map(|section| shop.hold(section, 2, ""));
     for (name, party) in [("Ada", 3), ("Bob", 1), ("Eve", 1), ("Bob", 2)] {

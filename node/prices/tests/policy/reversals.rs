@@ -16,7 +16,7 @@ use domain::rejection::Rejection::{self, *};
 use domain::{Dispute, DisputeStage, TicketNumber};
 
 use crate::policy::house::{House, Want, at};
-use crate::policy::shop::{DAY_MS, PARTNER, PRICES, START_MS, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST, PARTNER, PRICES, START_MS, Shop, charge};
 
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 const PARTIES: &str = r#"platform_pays = "coupon"
@@ -187,7 +187,7 @@ fn a_kept_fee_can_be_refunded_later() {
             let mut shop = Shop::at_level(level, PRICES, &format!("{PARTIES}{TIERS}"));
             let order = buy(&mut shop, 1, "TEN");
             shop.give_back(order, &[]).unwrap();
-            shop.sale.raise_level(3);
+            shop.sale.raise_level(NEWEST);
             assert_eq!(shop.sale.refundable(order), Ok(2_226));
             goodwill(&mut shop, order, 1_001).unwrap();
             goodwill(&mut shop, order, 1_225).unwrap();
@@ -218,7 +218,7 @@ fn voided_tickets_bring_no_refund_and_cost_the_platform_nothing() {
 
 #[test]
 fn refunds_are_multiples_of_the_step() {
-    let mut shop = Shop::at_level(3, &format!("step = \"0.50\"\n{PRICES}"), "");
+    let mut shop = Shop::at_level(NEWEST, &format!("step = \"0.50\"\n{PRICES}"), "");
     let order = shop.buy(3, "");
     assert!(goodwill(&mut shop, order, 120).is_err());
     goodwill(&mut shop, order, 100).unwrap();

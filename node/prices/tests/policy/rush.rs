@@ -6,7 +6,7 @@ use domain::outcome::Outcome;
 use domain::price::{PurchaseOptions, TicketChoice, Word};
 use domain::{Sale, invariants};
 
-use crate::policy::shop::{Dice, PARTNER, Shop};
+use crate::policy::shop::{Dice, NEWEST, PARTNER, Shop};
 
 const LIST: &str = "currency = 'EUR'\ntax = 7\ntype = [{ id = 'adult' }, { id = 'child' }]
 prices = { A = { adult = 100, child = 40 }, B = { adult = 50, child = 20 }, C = 10 }
@@ -45,7 +45,7 @@ fn a_sale_with_caches_decides_like_one_without() {
         "kind = 'percent'\noff = 20\nuses_per_buyer = 2",
         "kind = 'percent'\noff = 20\nbudget = 500",
     ] {
-        let shop = Shop::at_level(3, &format!("{LIST}{rule}"), "");
+        let shop = Shop::at_level(NEWEST, &format!("{LIST}{rule}"), "");
         let mut twins = Twins {
             cached: shop.sale.clone(),
             fresh: shop.sale,

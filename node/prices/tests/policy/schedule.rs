@@ -14,7 +14,7 @@ use domain::schedule::Schedule;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 use crate::policy::house::House;
-use crate::policy::shop::{DAY_MS, START_MS, Shop, moment, read};
+use crate::policy::shop::{DAY_MS, NEWEST, START_MS, Shop, moment, read};
 
 /// Gives section 0, 1 and so on an entry rule that ends at these times.
 fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
@@ -72,7 +72,7 @@ fn best_available_skips_sections_whose_entry_has_ended() {
     ];
     let mut shop = Shop::new("");
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     shop.ask(Command::OpenSale).unwrap();
     let until_ms = START_MS + DAY_MS;
     end_entry(&mut shop, &[START_MS, until_ms]);

@@ -12,9 +12,11 @@ use domain::price::{PurchaseOptions, Word};
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
-use domain::{ChargeName, Sale, invariants};
+use domain::{ChargeName, Feature, Sale, invariants};
 use prices::policy::Known;
 
+/// The log level of a new cluster.
+pub const NEWEST: u32 = Feature::HIGHEST_LEVEL;
 pub const DAY_MS: u64 = 86_400_000;
 /// 4 September 2026, 18:00 UTC.
 pub const START_MS: u64 = 1_788_544_800_000;
@@ -33,8 +35,12 @@ rule = [
 "#;
 
 pub fn read(policy: &str) -> Result<domain::policy::Policy, prices::Faults> {
+    prices::policy::read(policy, &known(), moment)
+}
+
+pub fn known() -> Known {
     let names = |names: &str| names.split(',').map(String::from).collect();
-    let known = Known {
+    Known {
         currency: prices::Currency::of("EUR"),
         types: names("adult,child,press,1,2,9"),
         rules: names("coupon,friends"),
@@ -43,8 +49,7 @@ pub fn read(policy: &str) -> Result<domain::policy::Policy, prices::Faults> {
         partners: vec![(PARTNER, "Shop".into()), (PartnerId(2), "Radio".into())],
         destinations: names("mail"),
         starts_at_ms: START_MS,
-    };
-    prices::policy::read(policy, &known, moment)
+    }
 }
 
 pub fn moment(text: &str) -> Option<i64> {
@@ -82,7 +87,7 @@ pub struct Shop {
 impl Shop {
     /// Opens 60 days before the event.
     pub fn new(policy: &str) -> Shop {
-        Shop::at_level(3, PRICES, policy)
+        Shop::at_level(NEWEST, PRICES, policy)
     }
 
     pub fn at_level(level: u32, prices: &str, policy: &str) -> Shop {
@@ -104,7 +109,8 @@ impl Shop {
             asked: 0,
         };
         let mut list = prices::PriceList::read(prices, moment).unwrap().list;
-        list.terms.set_corrected(level >= 3);
+        list.terms
+            .set_corrected(shop.sale.has(Feature::CorrectedPrices));
         shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
             list,
             source: String::new(),

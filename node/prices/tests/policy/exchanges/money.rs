@@ -33,7 +33,7 @@ fn an_order_fee_is_paid_once() {
 
 #[test]
 fn goodwill_survives_exchanges_and_resale() {
-    let shop = &mut open(3, HALF, "transfer = 'face value'");
+    let shop = &mut open(NEWEST, HALF, "transfer = 'face value'");
     let mut order = shop.buy(1, "");
     shop.serve(Service::RefundAmount {
         order,
@@ -79,7 +79,7 @@ fn a_cheap_resale_is_neither_charged_nor_paid_out() {
 
 #[test]
 fn a_premium_follows_its_ticket() {
-    let shop = &mut open(3, HALF, "transfer = 'free'");
+    let shop = &mut open(NEWEST, HALF, "transfer = 'free'");
     let seller = shop.buy(1, "");
     let bought = to_stranger(shop, seller, 0, 14_000);
     let order = by_seats(shop, bought, 0, 0).unwrap();
@@ -119,7 +119,11 @@ fn a_discount_that_staff_left_is_not_charged_later() {
 
 #[test]
 fn a_discount_that_one_refund_cannot_cover_is_charged_later() {
-    let shop = &mut open(3, "kind = 'bundle', of = { adult = 4 }, price = 120", "");
+    let shop = &mut open(
+        NEWEST,
+        "kind = 'bundle', of = { adult = 4 }, price = 120",
+        "",
+    );
     let old = shop.buy(4, "");
     for order in [0, 1, 2].map(|place| by_seats(shop, old, place, 0).unwrap()) {
         shop.give_back(order, &[]).unwrap();
@@ -153,7 +157,7 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
     );
     for exchange in [by_seats, by_hold] {
         for (code, divisor) in [("", 1), ("X", 2)] {
-            let shop = &mut Shop::at_level(3, &prices, "");
+            let shop = &mut Shop::at_level(NEWEST, &prices, "");
             limit_rules(shop, &[&[0], &[1]]);
             let mut order = shop.buy(1, code);
             for (section, price) in [(1, 1_000), (2, 2_000), (0, 1_200)] {
@@ -167,7 +171,7 @@ fn the_new_slot_sets_the_price_and_a_code_still_counts() {
 #[test]
 fn a_second_code_stays_unused_if_the_old_discount_is_kept() {
     let shop = &mut open(
-        3,
+        NEWEST,
         "kind = 'amount', off = 20, codes = ['A', 'X'], uses_per_code = 1",
         "",
     );
@@ -198,7 +202,7 @@ fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
         starts_ms,
         sold_until_ms: starts_ms,
     });
-    let shop = &mut Shop::at_level(3, FLAT, "");
+    let shop = &mut Shop::at_level(NEWEST, FLAT, "");
     shop.serve(Service::SetPolicy {
         policy: Arc::new(policy),
     })
@@ -233,7 +237,7 @@ fn only_the_ticket_that_moved_later_keeps_its_ended_tier() {
 
 #[test]
 fn goodwill_of_the_whole_price_survives_a_return() {
-    let shop = &mut open(3, HALF, "");
+    let shop = &mut open(NEWEST, HALF, "");
     let order = shop.buy(2, "");
     shop.serve(Service::RefundAmount {
         order,

@@ -116,7 +116,7 @@ fn resale_moves_the_quoted_amounts() {
         (PRICES, Some(20_000)),
         (NET_PRICES, Some(5_000)),
     ] {
-        let mut shop = Shop::at_level(3, prices, "transfer = 'free'");
+        let mut shop = Shop::at_level(NEWEST, prices, "transfer = 'free'");
         let order = shop.buy(2, "TEN");
         let quoted = shop
             .sale
@@ -140,7 +140,11 @@ fn terms_of_a_hold_stay_with_its_order_and_are_paid() {
         (NET_PRICES, false),
         (NET_PRICES, true),
     ] {
-        let mut shop = Shop::at_level(3, prices, &format!("{TIERS}booking_fees_too = {with_fees}"));
+        let mut shop = Shop::at_level(
+            NEWEST,
+            prices,
+            &format!("{TIERS}booking_fees_too = {with_fees}"),
+        );
         let order = shop.begin(3, "TEN");
         let hold = shop.sale.payment(order).unwrap().hold;
         let terms = shop.sale.terms_of_hold(hold, PARTNER, shop.now_ms).unwrap();

@@ -59,7 +59,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Dice)) {
             limit_rules(shop, &[&[0, 1]]);
         }
         shop.buy(5, if rule.contains("codes") { "X" } else { "" });
-        shop.sale.raise_level(3);
+        shop.sale.raise_level(NEWEST);
         for _ in 0..8 {
             let Some((order, place, _)) = pick(shop, dice) else {
                 break;

@@ -85,7 +85,7 @@ fn a_members_ticket_is_not_resold() {
     })
     .unwrap();
     resell(&mut shop, LEASE, 100).unwrap();
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     assert_eq!(
         resell(&mut shop, LEASE, 100),
         Err(TicketTypeForOthers { ticket_type: 0 })
@@ -117,7 +117,7 @@ fn a_profit_that_a_transfer_paid_is_not_posted_again() {
 fn vouchers_and_partial_payouts_follow_the_step() {
     let mut shop = Shop::at_level(2, &format!("step = 0.5\n{PRICES}"), "");
     sell_voucher(&mut shop, 7, 1_023).unwrap();
-    shop.sale.raise_level(3);
+    shop.sale.raise_level(NEWEST);
     assert!(sell_voucher(&mut shop, 8, 1_023).is_err());
     cancel_event(&mut shop);
     for (amount, is_paid) in [(123, false), (150, true), (873, true)] {
@@ -130,7 +130,7 @@ fn vouchers_and_partial_payouts_follow_the_step() {
 
 #[test]
 fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
-    let mut shop = Shop::at_level(3, PRICES, "transfer = 'free'");
+    let mut shop = Shop::at_level(NEWEST, PRICES, "transfer = 'free'");
     let seller = shop.buy(1, "");
     let order = resell(&mut shop, seller, 20_000).unwrap();
     let most = shop.sale.refundable(order).unwrap();

@@ -177,7 +177,7 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
         if is_erased {
             erase_everybody(shop);
         }
-        shop.sale.raise_level(3);
+        shop.sale.raise_level(NEWEST);
         shop.give_back(order, &[1]).unwrap();
         invoice_to(shop, order, "Acme Ltd").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0, -8_560, -15_880, 15_880]);
@@ -201,7 +201,7 @@ fn documents_never_change_and_add_up_to_the_money_in_any_history() {
             .replace(fee[0], fee[dice.below(2)]);
         let parties = PARTIES.replace("platform_pays = \"coupon\"", "");
         let shop = &mut Shop::at_level(
-            3,
+            NEWEST,
             &prices,
             &format!("{parties}{}", ["", TIERS][dice.below(2)]),
         );

@@ -18,7 +18,7 @@ fn any_history_ends_at_zero_and_quotes_equal_their_commands() {
             .replace("tax = 7", tax[dice.below(3)])
             .replace(fee[0], fee[dice.below(2)]);
         let shop = &mut Shop::at_level(
-            3,
+            NEWEST,
             &prices,
             &format!("{PARTIES}{}", ["", TIERS][dice.below(2)]),
         );
