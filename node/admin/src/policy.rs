@@ -71,9 +71,9 @@ impl Admin {
             prices.as_ref().map(|(_, known)| &known.list),
         );
         let known = self.policy_names(&event, &venue.map, list, &before);
-        let read = move || prices::policy::read(&source, &known, timestamp::read);
+        let read = move || prices::policy::read_with_warnings(&source, &known, timestamp::read);
         let read = self.parse(event_id, read).await?;
-        let mut policy =
+        let (mut policy, warnings) =
             read.map_err(|faults| Problem::bad_request(faults.to_string().replace('\n', "; ")))?;
         if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
             self.require_feature(Feature::SlowPayments)?;
@@ -102,6 +102,9 @@ impl Admin {
         let mut applied = self
             .serve(event_id, key, Service::SetPolicy { policy })
             .await?;
+        applied
+            .warnings
+            .extend(warnings.iter().map(|warning| format!("policy, {warning}")));
         applied.warnings.extend(no_email.filter(|_| has_default));
         Ok(self.with_file_warnings(applied).await)
     }

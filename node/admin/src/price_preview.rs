@@ -50,7 +50,7 @@ impl Admin {
         let map = self.read_layout(event_id).await?.map;
         let (starts_at_ms, now_ms) = (self.entry(event_id)?.starts_at_ms, self.now_ms() as i64);
         let mut list = self.read_aside(by, file).await?;
-        list.list.terms.set_corrected(self.corrects_prices());
+        list.allow_corrected(self.corrects_prices());
         let prepare = move || {
             price_preview::with_event(&map, starts_at_ms, |event| {
                 price_preview::preview(&list, Some(event), question, now_ms)

@@ -73,7 +73,7 @@ impl Admin {
         let starts_at_ms = self.entry(event_id)?.starts_at_ms;
         let fit = move || {
             let mut written = read(&source)?;
-            written.list.terms.set_corrected(is_corrected);
+            written.allow_corrected(is_corrected);
             price_list::for_event(&written, &map, starts_at_ms)
         };
         Ok(self.parse(event_id, fit).await??)
@@ -154,8 +154,10 @@ impl Admin {
                 ..Event::default()
             };
             // What was read once is read for ever; and if it were not, the list would still be shown.
-            let unmatched =
-                price_list::read_stored(&known.source).map(|written| written.for_event(&event).1);
+            let written = price_list::read_stored(&known.source);
+            // Setting the file again would change nothing if it needs the earlier calculation.
+            let outdated = outdated && written.iter().all(|it| it.list.terms.is_corrected());
+            let unmatched = written.map(|written| written.for_event(&event).1);
             responses::Prices {
                 event_id,
                 version,

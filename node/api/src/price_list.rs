@@ -61,20 +61,9 @@ pub fn text(file: &[u8]) -> Result<String, Problem> {
     decoded(file, "a price list", prices::BYTES_MAX)
 }
 
-/// Decodes a policy. An empty one is refused: a failed export or a wrong path must not lift every rule.
+/// Decodes a policy.
 pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
-    let text = decoded(file, "a policy", prices::policy::BYTES_MAX)?;
-    if text
-        .lines()
-        .map(str::trim)
-        .all(|line| line.is_empty() || line.starts_with('#'))
-    {
-        return Err(Problem::bad_request(
-            "the policy is empty, which would remove all of the event's rules. To return to the defaults, set a \
-             policy with only this line: transfer = \"gift\"",
-        ));
-    }
-    Ok(text)
+    decoded(file, "a policy", prices::policy::BYTES_MAX)
 }
 
 fn decoded(file: &[u8], what: &str, bytes_max: usize) -> Result<String, Problem> {
@@ -105,9 +94,7 @@ mod tests {
     #[test]
     fn unusable_policy_file_is_refused_with_its_cause() {
         for (file, cause) in [
-            (&b""[..], "is empty"),
-            (b"\xEF\xBB\xBF# Rules\r\n\r\n", "is empty"),
-            (b"\n# Th\xe9\xe2tre", "line 2 is neither UTF-8"),
+            (&b"\n# Th\xe9\xe2tre"[..], "line 2 is neither UTF-8"),
             (b"PK\x03\x04", "XLSX"),
         ] {
             let detail = policy_text(file).unwrap_err().detail;

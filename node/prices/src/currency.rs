@@ -34,4 +34,15 @@ impl Currency {
             digits => format!("{sign}{whole}.{part:0width$}", width = digits as usize),
         }
     }
+
+    /// Returns a message if an amount is not a multiple of the step.
+    pub(crate) fn off_step(&self, amount: i64) -> Option<String> {
+        (amount % self.step != 0).then(|| {
+            format!(
+                "{} is not a multiple of `step`, which is {}",
+                self.show(amount),
+                self.show(self.step)
+            )
+        })
+    }
 }

@@ -4,7 +4,7 @@ use domain::price::{Fee, FeePer};
 
 use super::fields::{Reader, Value};
 use super::read::one_of;
-use super::rule::{self, Known, price_in_steps};
+use super::rule::{self, Known};
 
 pub fn read(
     value: &Value<'_>,
@@ -18,7 +18,16 @@ pub fn read(
         .and_then(|name| reader.text(name));
     let (amount, share_ppm) = match fields.need("amount", reader) {
         Some(value) if is_percentage(value, reader) => (None, reader.percent(value)),
-        Some(value) => (price_in_steps(value, known.currency, reader), None),
+        Some(value) => {
+            let amount = reader.amount(value, known.currency);
+            reader.check_step(
+                value,
+                amount.unwrap_or(0),
+                known.currency,
+                "The fee is charged as it is written",
+            );
+            (amount, None)
+        }
         None => (None, None),
     };
     let per = [("ticket", FeePer::Ticket), ("order", FeePer::Order)];

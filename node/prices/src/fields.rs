@@ -24,6 +24,7 @@ pub fn lower(text: &str) -> String {
 
 /// Errors after this many are shortened, so that a file full of them takes little memory.
 const LONG_FAULTS_MAX: usize = 1_000;
+const WARNINGS_MAX: usize = 20;
 
 pub type Value<'i> = Spanned<DeValue<'i>>;
 
@@ -31,7 +32,9 @@ pub struct Reader<'t> {
     text: &'t str,
     moment: Moment,
     faults: Vec<(usize, String)>,
+    warnings: Vec<(usize, String)>,
     is_stored: bool,
+    is_strict: bool,
 }
 
 impl<'t> Reader<'t> {
@@ -40,7 +43,17 @@ impl<'t> Reader<'t> {
             text,
             moment,
             faults: Vec::new(),
+            warnings: Vec::new(),
             is_stored: false,
+            is_strict: false,
+        }
+    }
+
+    /// Returns a reader for which warnings are errors. It is for forms, where a person can correct them at once.
+    pub fn strict(text: &'t str, moment: Moment) -> Reader<'t> {
+        Reader {
+            is_strict: true,
+            ..Reader::new(text, moment)
         }
     }
 
@@ -56,11 +69,45 @@ impl<'t> Reader<'t> {
         self.is_stored
     }
 
-    /// Notes an error that earlier releases did not report. A stored source stays readable despite it.
-    pub fn refuse(&mut self, at: Range<usize>, what: impl Into<String>) {
-        if !self.is_stored() {
+    /// Notes a likely mistake. A release accepted it, so it must not stop a script that uploads the file.
+    pub fn warn(&mut self, at: Range<usize>, what: impl Into<String>) {
+        if self.is_strict {
             self.fault(at, what);
+        } else if self.warnings.len() < WARNINGS_MAX {
+            self.warnings.push((at.start, what.into()));
         }
+    }
+
+    /// Returns the warnings in the order of the file, each with its line.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = self.warnings.clone();
+        warnings.sort();
+        let placed = self.places(warnings).into_iter();
+        placed
+            .map(|(line, _, what)| format!("line {line}: {what}"))
+            .collect()
+    }
+
+    /// Notes that an amount is not a multiple of the step, with the result of that. Returns whether it is one.
+    pub fn check_step(
+        &mut self,
+        value: &Value<'_>,
+        amount: i64,
+        currency: &Currency,
+        result: &str,
+    ) -> bool {
+        let Some(why) = currency.off_step(amount) else {
+            return true;
+        };
+        self.warn(
+            value.span(),
+            if self.is_strict {
+                why
+            } else {
+                format!("{why}. {result}")
+            },
+        );
+        false
     }
 
     pub fn fault(&mut self, at: Range<usize>, what: impl Into<String>) {
@@ -130,8 +177,10 @@ impl<'t> Reader<'t> {
 
     /// Refuses a character that would make a name read as another.
     fn check_name(&mut self, at: Range<usize>, name: &str) {
-        if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control()) {
-            self.refuse(
+        if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control())
+            && !self.is_stored
+        {
+            self.fault(
                 at,
                 format!("{name:?} contains a right-to-left override: remove it"),
             );
@@ -206,7 +255,7 @@ impl<'t> Reader<'t> {
         self.taken(value, read)
     }
 
-    /// Reads `from` and `until`, each 0 if it is missing, and refuses a period that can never apply.
+    /// Reads `from` and `until`, each 0 if it is missing, and warns of a period that can never apply.
     pub fn period(&mut self, fields: &mut Fields<'_, '_>) -> (u64, u64) {
         let [from, until] = ["from", "until"].map(|key| fields.get(key));
         let from_ms = from.and_then(|value| self.moment(value)).unwrap_or(0);
@@ -214,7 +263,7 @@ impl<'t> Reader<'t> {
         if let Some((value, until_ms)) = until.zip(until_ms)
             && until_ms <= from_ms
         {
-            self.refuse(
+            self.warn(
                 value.span(),
                 "`until` must be after `from`, or the period never applies",
             );
@@ -230,9 +279,14 @@ impl<'t> Reader<'t> {
     ) -> Vec<&'a Value<'i>> {
         let values = self.list(value);
         if values.is_empty() {
-            self.refuse(
+            let result = if self.is_strict {
+                ""
+            } else {
+                ", so it restricts nothing"
+            };
+            self.warn(
                 value.span(),
-                format!("the list is empty: add an entry, or remove the key {otherwise}"),
+                format!("the list is empty{result}: add an entry, or remove the key {otherwise}"),
             );
         }
         values
@@ -269,7 +323,7 @@ impl<'t> Reader<'t> {
         let text = value.get_ref().as_str().unwrap_or_default();
         if text.contains([',', ';', '|', '，', '；', '、', '،']) {
             let what = format!("this looks like several entries in one string: {advice}");
-            self.refuse(value.span(), what);
+            self.warn(value.span(), what);
         }
         self.id(value)
     }
@@ -365,7 +419,7 @@ impl<'a, 'i> Fields<'a, 'i> {
                 let known = self.known.join(", ");
                 reader.fault(at, format!("unknown key {key:?}, expected one of: {known}"));
             } else if !seen.insert(key.to_ascii_lowercase()) {
-                reader.refuse(
+                reader.warn(
                     at,
                     format!("the key {key:?} appears twice: keys are case-insensitive"),
                 );

@@ -7,11 +7,12 @@ use super::list::{Event, PriceList};
 use super::slot::start_of_section;
 
 impl PriceList {
-    /// Returns a warning for each such rule. Without an event, only the file is checked. No warning quotes a code.
+    /// Returns a warning for each such rule, after those about the file. Without an event, only the file is checked.
+    /// No warning quotes a code.
     pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
         let fitted = event.map(|event| self.for_event(event).0);
         let list = fitted.as_ref().unwrap_or(&self.list);
-        let mut warnings = Vec::new();
+        let mut warnings = self.warnings.clone();
         for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {
             let causes = [
                 event.and_then(|event| missed_slot(rule, event)),

@@ -74,6 +74,12 @@ impl PriceList {
         read::read(text, fields::Reader::new(text, moment))
     }
 
+    /// Works like `read`, but also refuses likely mistakes. It is for forms.
+    #[doc(hidden)]
+    pub fn read_strictly(text: &str, moment: Moment) -> Result<PriceList, Faults> {
+        read::read(text, fields::Reader::strict(text, moment))
+    }
+
     /// Reads the source of a list that a sale already has. What an earlier release accepted keeps its meaning.
     pub fn read_stored(text: &str, moment: Moment) -> Result<PriceList, Faults> {
         read::read(text, fields::Reader::stored(text, moment))

@@ -20,6 +20,8 @@ pub struct PriceList {
     pub(super) zone: Option<Zone>,
     /// Of each rule.
     pub(super) slots: Vec<Option<Slot>>,
+    /// Likely mistakes in the file, each with its line.
+    pub(super) warnings: Vec<String>,
 }
 
 /// What a price list has to know of the event that it is for.
@@ -43,6 +45,13 @@ pub struct Unmatched {
 }
 
 impl PriceList {
+    /// Selects the calculation of 0.2, unless the corrected one is allowed and suits the list.
+    #[doc(hidden)]
+    pub fn allow_corrected(&mut self, is_allowed: bool) {
+        let terms = &mut self.list.terms;
+        terms.set_corrected(is_allowed && terms.is_corrected());
+    }
+
     pub fn currency(&self) -> Currency {
         Currency {
             code: self.list.currency.clone(),

@@ -47,9 +47,33 @@ struct Reading<'t> {
 
 /// Reads a policy, or reports all that is wrong with it.
 pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults> {
+    read_with_warnings(text, known, moment).map(|(policy, _)| policy)
+}
+
+/// Works like `read`, and also returns the likely mistakes, each with its line.
+#[doc(hidden)]
+pub fn read_with_warnings(
+    text: &str,
+    known: &Known,
+    moment: Moment,
+) -> Result<(Policy, Vec<String>), Faults> {
+    read_with(text, known, |text| Reader::new(text, moment))
+}
+
+/// Works like `read`, but also refuses likely mistakes. It is for forms.
+#[doc(hidden)]
+pub fn read_strictly(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults> {
+    read_with(text, known, |text| Reader::strict(text, moment)).map(|(policy, _)| policy)
+}
+
+fn read_with<'t>(
+    text: &'t str,
+    known: &'t Known,
+    reader: impl FnOnce(&'t str) -> Reader<'t>,
+) -> Result<(Policy, Vec<String>), Faults> {
     let text = text.trim_start_matches('\u{feff}');
     let mut reading = Reading {
-        reader: Reader::new(text, moment),
+        reader: reader(text),
         known,
         sections: Names::new(&known.sections),
         partners: units::text::Names::new(
@@ -67,11 +91,20 @@ pub fn read(text: &str, known: &Known, moment: Moment) -> Result<Policy, Faults>
         Some(Err(error)) => reading
             .reader
             .fault(error.span().unwrap_or_default(), error.message()),
-        Some(Ok(table)) => policy = reading.policy(text, Fields::of(&table)),
+        Some(Ok(table)) => {
+            if table.get_ref().is_empty() {
+                reading.reader.warn(
+                    0..0,
+                    "the policy is empty, so the event has only the default rules",
+                );
+            }
+            policy = reading.policy(text, Fields::of(&table));
+        }
     }
+    let warnings = reading.reader.warnings();
     let faults = reading.reader.faults();
     if faults.is_empty() {
-        Ok(policy)
+        Ok((policy, warnings))
     } else {
         Err(Faults(faults))
     }
@@ -184,7 +217,7 @@ impl Reading<'_> {
         let values = self.list(value);
         if let Some(value) = value.filter(|_| most == 1 && values.is_empty()) {
             self.reader
-                .fault(value.span(), "must be a table, not an empty list");
+                .warn(value.span(), "must be a table, not an empty list");
         }
         if let Some(extra) = values.get(most) {
             self.reader.fault(

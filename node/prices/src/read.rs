@@ -11,7 +11,7 @@ use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lower};
 use super::list::PriceList;
-use super::rule::{self, Known, price_in_steps};
+use super::rule::{self, Known};
 use super::section::Sections;
 use super::slot::Zone;
 use super::{BYTES_MAX, Currency, Fault, Faults, fee};
@@ -54,9 +54,6 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
     let (taxes, tax_ppm) = taxes(fields.get("tax"), reader);
     let types = ticket_types(&mut fields, tax_ppm, reader);
     let floor = fields.get("floor");
-    let floor = floor
-        .and_then(|floor| price_in_steps(floor, &currency, reader))
-        .unwrap_or(0);
     let prices = fields.need("prices", reader);
     let fees = many(fields.get("fee"), FEES_MAX, reader);
     let zone = fields.get("zone");
@@ -68,7 +65,11 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
         best_of: Vec::new(),
         sections: Sections::default(),
         has_zone: zone.is_some(),
+        is_in_steps: true.into(),
     };
+    let floor = floor
+        .and_then(|floor| known.discount_amount(floor, reader))
+        .unwrap_or(0);
     let (categories, prices) = categories(prices, &known, reader);
     let fees = fees.into_iter();
     let fees = fees
@@ -108,7 +109,7 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
         ),
     });
     let mut terms = terms.ok()?;
-    terms.set_corrected(true);
+    terms.set_corrected(known.is_in_steps.get());
     let list = List {
         currency: currency.code,
         decimals: currency.exponent as u8,
@@ -125,6 +126,7 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
         sections,
         zone,
         slots,
+        warnings: reader.warnings(),
     })
 }
 
@@ -277,7 +279,7 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
         .table(value)
         .map_or(Vec::new(), |fields| fields.all());
     if names.is_empty() {
-        reader.refuse(
+        reader.warn(
             value.span(),
             "the table is empty: add a name like { en = \"Adult\" }, or remove the key",
         );
@@ -333,7 +335,7 @@ fn by_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec
         match place {
             Some(place) => {
                 if place.is_some() {
-                    reader.refuse(at, format!("{id:?} is listed twice"));
+                    reader.warn(at, format!("{id:?} is listed twice"));
                 }
                 *place = price_in_steps(value, currency, reader);
             }
@@ -341,4 +343,12 @@ fn by_type(value: &Value<'_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Vec
         }
     }
     prices
+}
+
+fn price_in_steps(value: &Value<'_>, currency: &Currency, reader: &mut Reader<'_>) -> Option<i64> {
+    let price = reader.amount(value, currency)?;
+    if let Some(why) = currency.off_step(price).filter(|_| !reader.is_stored()) {
+        reader.fault(value.span(), why);
+    }
+    Some(price)
 }

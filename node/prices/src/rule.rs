@@ -1,6 +1,7 @@
 //! The rules of a price list: six kinds, with conditions that all of them may have. What depends on the event, its
 //! sections and when it starts, is decided in `list`.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use domain::price::{Kind, Limits, Rule, TicketType, WHOLE_PPM, Who};
@@ -23,9 +24,22 @@ pub struct Known<'a> {
     pub sections: Sections,
     /// The list says by whose clocks slots are meant.
     pub has_zone: bool,
+    /// Whether the floor and the amounts of all rules so far are multiples of the step.
+    pub is_in_steps: Cell<bool>,
 }
 
 impl Known<'_> {
+    /// Reads the floor or an amount of a rule. The corrected calculation discounts in whole steps, so only that of 0.2
+    /// gives any other amount as it is written.
+    pub fn discount_amount(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<i64> {
+        let amount = reader.amount(value, self.currency)?;
+        let result = "The list therefore calculates fees and discounts as onsale 0.2 did";
+        if !reader.check_step(value, amount, self.currency, result) {
+            self.is_in_steps.set(false);
+        }
+        Some(amount)
+    }
+
     /// Finds the ticket type that a name refers to, in any spelling.
     pub fn find_type(&self, id: &str) -> Option<u16> {
         position(id, self.types).or_else(|| u16::try_from(self.type_names.find(id)?).ok())
@@ -102,39 +116,22 @@ pub fn read(value: &Value<'_>, known: &mut Known<'_>, reader: &mut Reader<'_>) -
     // After an error, the rule holds placeholders that could contradict each other.
     if reader.fault_count() == faults {
         if let Some(why) = reach::contradiction(&rule, &limits.who, known.types) {
-            reader.refuse(
+            reader.warn(
                 value.span(),
                 format!("the rule {:?} can never apply: {why}", limits.id),
             );
         }
         if matches!(rule.kind, Kind::Cheapest { group, take, .. } if take > group) {
             let what = "`take` is the number of discounted tickets in a group, so it cannot exceed `group`";
-            reader.refuse(fields.get("take").unwrap_or(value).span(), what);
+            reader.warn(fields.get("take").unwrap_or(value).span(), what);
         }
         if rule.gives_rest && !matches!(rule.kind, Kind::Amount { .. }) {
             let what = "`give_rest` works only with kind = \"amount\": remove it";
-            reader.refuse(fields.get("give_rest").unwrap_or(value).span(), what);
+            reader.warn(fields.get("give_rest").unwrap_or(value).span(), what);
         }
     }
     fields.end(reader);
     Some(Read { limits, rule, slot })
-}
-
-/// Reads an amount that is charged or taken off, and so must be a multiple of the step.
-pub fn price_in_steps(
-    value: &Value<'_>,
-    currency: &Currency,
-    reader: &mut Reader<'_>,
-) -> Option<i64> {
-    let price = reader.amount(value, currency)?;
-    if price % currency.step != 0 {
-        let (price, step) = (currency.show(price), currency.show(currency.step));
-        reader.refuse(
-            value.span(),
-            format!("{price} is not a multiple of `step`, which is {step}"),
-        );
-    }
-    Some(price)
 }
 
 fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>) -> Option<Kind> {
@@ -142,7 +139,7 @@ fn kind(fields: &mut Fields<'_, '_>, known: &Known<'_>, reader: &mut Reader<'_>)
     let name = reader.text(value)?.to_ascii_lowercase();
     let money = |value: Option<&Value<'_>>, reader: &mut Reader<'_>| {
         value
-            .and_then(|value| price_in_steps(value, known.currency, reader))
+            .and_then(|value| known.discount_amount(value, reader))
             .unwrap_or(0)
     };
     Some(match name.as_str() {

@@ -152,9 +152,9 @@ impl Slot {
         if from_min == until_min {
             reader.fault(value.span(), "`from` and `until` must differ");
         } else if (from_min, until_min) == (DAY_MIN, 0) {
-            reader.refuse(value.span(), "a slot from 24:00 until 00:00 never applies");
+            reader.warn(value.span(), "a slot from 24:00 until 00:00 never applies");
         } else if fields.all().is_empty() {
-            reader.refuse(
+            reader.warn(
                 value.span(),
                 "the slot is empty: add `weekdays`, `from` or `until`, or remove the key",
             );

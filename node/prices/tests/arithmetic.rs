@@ -37,9 +37,9 @@ fn totals(more: &str, basket: &str) -> [i64; 2] {
         };
         ask.tickets.extend(std::iter::repeat_n(asked, count));
     }
-    let mut list = read(more).unwrap();
     [false, true].map(|is_corrected| {
-        list.list.terms.set_corrected(is_corrected);
+        let mut list = read(more).unwrap();
+        list.allow_corrected(is_corrected);
         list.quote(&ask).unwrap().total
     })
 }
@@ -238,7 +238,7 @@ fn weekday_price_follows_the_slot_of_each_ticket() {
 }
 
 #[test]
-fn misleading_lists_are_refused_unless_already_stored() {
+fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
     let percent = |more| rules(&[format!("kind = 'percent', off = 5, {more}")]);
     for (text, cause) in [
         (percent("codes = []"), "empty"),
@@ -278,14 +278,38 @@ fn misleading_lists_are_refused_unless_already_stored() {
             "fee = { name = 'a', amount = 1, channels = [] }".into(),
             "empty",
         ),
-        ("fee = { name = 'a', amount = '150%' }".into(), "percentage"),
     ] {
-        let error = read(&text).expect_err(&text).to_string();
+        let error = PriceList::read_strictly(&format!("{HEAD}{text}"), moment)
+            .expect_err(&text)
+            .to_string();
         assert!(
             error.starts_with("line 4,") && error.contains(cause),
             "{text}: {error}"
         );
-        PriceList::read_stored(&format!("{HEAD}{text}"), moment).expect(&text);
+        let warnings = read(&text).expect(&text).idle_rules(None);
+        assert!(
+            warnings[0].starts_with("line 4:") && warnings[0].contains(cause),
+            "{warnings:?}"
+        );
+        totals(&text, "3 A adult, 2 A child");
+    }
+    let fee = "fee = { name = 'a', amount = '150%' }";
+    assert!(read(fee).unwrap_err().to_string().contains("percentage"));
+    PriceList::read_stored(&format!("{HEAD}{fee}"), moment).unwrap();
+}
+
+#[test]
+fn amounts_off_the_step_apply_as_written() {
+    for (text, total) in [
+        ("fee = { name = 'a', amount = 0.99 }\n".into(), 10_099),
+        (rules(&["kind = 'amount', off = 0.99"]), 9_901),
+        (rules(&["kind = 'set', price = 9.99"]), 999),
+        (
+            rules(&["kind = 'percent', off = 100"]) + "floor = 0.01\n",
+            1,
+        ),
+    ] {
+        assert_eq!(totals(&(text + "step = 0.05"), "1 A adult"), [total; 2]);
     }
 }
 

@@ -171,7 +171,7 @@ impl Editor<'_> {
             self.draft.list = price_list::read_stored(&text).ok();
             return Ok(());
         }
-        match PriceList::read(&text, timestamp::read) {
+        match PriceList::read_strictly(&text, timestamp::read) {
             Err(faults) => self.report("prices", &text, faults),
             Ok(list) => {
                 if let Err(problem) = price_list::for_event(&list, &saved.map, saved.starts_at_ms) {
@@ -198,7 +198,7 @@ impl Editor<'_> {
         let saved = self.saved;
         let mut text = self.edited("policy", &saved.policy.source, edit)?;
         let is_edited = text != saved.policy.source;
-        // An empty file cannot be saved, so one default is spelled out.
+        // An empty file causes a warning, so one default is spelled out.
         if is_edited && self.notation.read(&text) == json!({}) {
             text.insert_str(0, "transfer = \"gift\"\n");
         }
@@ -207,7 +207,7 @@ impl Editor<'_> {
         if !self.draft.errors.is_empty() || !(is_edited || self.draft.sets_prices) {
             return Ok(());
         }
-        let read = |list: Option<&PriceList>| {
+        let known = |list: Option<&PriceList>| {
             let mut known = saved.known.clone();
             if let Some(PriceList { list, .. }) = list {
                 known.currency = Currency::of(&list.currency);
@@ -218,8 +218,14 @@ impl Editor<'_> {
                     .rules
                     .extend(list.limits.iter().map(|rule| rule.id.clone()));
             }
-            prices::policy::read(&text, &known, timestamp::read)
+            known
         };
+        let read = if is_edited {
+            prices::policy::read_strictly
+        } else {
+            prices::policy::read
+        };
+        let read = |list: Option<&PriceList>| read(&text, &known(list), timestamp::read);
         let new = read(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
         if !is_edited && new == read(price_list::read_stored(&saved.prices).ok().as_ref()) {

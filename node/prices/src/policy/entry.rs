@@ -48,15 +48,15 @@ impl Reading<'_> {
             .filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
         for ((at, table), way) in tables.zip(&ways) {
             if table.is_empty() && ways.len() > 1 {
-                self.reader.fault(at, "an empty entry rule admits every ticket, whatever the other rules say: remove it");
+                self.reader.warn(at, "an empty entry rule admits every ticket, whatever the other rules say: remove it");
             } else if misses_its_weekdays(way, &offsets) {
-                self.reader.fault(at, "the rule never applies: none of its `weekdays` falls between `from` and `until`");
+                self.reader.warn(at, "the rule never applies: none of its `weekdays` falls between `from` and `until`");
             }
         }
         CheckInPolicy { ways, offsets }
     }
 
-    /// Refuses a batch or reminder for a sale that starts when the same policy admits nobody any more.
+    /// Warns of a batch or reminder for a sale that starts when the same policy admits nobody any more.
     pub(super) fn check_sale_starts(&mut self, fields: &mut Fields<'_, '_>, policy: &Policy) {
         let ends = policy.entry.ways.iter().map(|way| way.until_ms);
         let Some((1.., ends_ms)) = ends.clone().min().zip(ends.max()) else {
@@ -67,7 +67,7 @@ impl Reading<'_> {
                 if let Some(value) = self.reader.table(row).and_then(|mut row| row.get(key))
                     && self.reader.moment(value) >= Some(ends_ms)
                 {
-                    self.reader.fault(value.span(), format!("the {table} never applies: `{key}` must be before the last entry rule or time slot ends"));
+                    self.reader.warn(value.span(), format!("the {table} never applies: `{key}` must be before the last entry rule or time slot ends"));
                 }
             }
         }

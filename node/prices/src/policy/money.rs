@@ -95,7 +95,7 @@ impl Reading<'_> {
         let [sections, percent] =
             ["sections", "percent"].map(|name| fields.need(name, &mut self.reader));
         if let Some(value) = sections.filter(|_| self.list(sections).is_empty()) {
-            self.reader.fault(value.span(), "must name a section");
+            self.reader.warn(value.span(), "must name a section");
         }
         Some(Supplier {
             partner: self.partner(fields)?,

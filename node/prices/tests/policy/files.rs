@@ -2,7 +2,7 @@
 
 use domain::stored::Stored as _;
 
-use crate::policy::shop::{PRICES, Shop, read};
+use crate::policy::shop::{PRICES, Shop, known, moment, read};
 
 /// A key, the name that it was released with, and a value.
 const RENAMED: [(&str, &str, &str); 3] = [
@@ -76,6 +76,14 @@ fn each_fault_is_named_with_its_line() {
             "post = \"https://elsewhere.example\"",
             "expected one of: mail. To add a destination",
         ),
+        (
+            "returns.exchange = { before = 0, fee = '5%' }",
+            "is a percentage",
+        ),
+        (
+            "sellers = { partner = 1, percent = '5 €' }",
+            "not a percentage",
+        ),
         ("refunds = 1", "unknown key \"refunds\""),
     ] {
         let said = read(&format!("\n{text}")).unwrap_err().to_string();
@@ -93,7 +101,7 @@ fn each_fault_is_named_with_its_line() {
 }
 
 #[test]
-fn empty_lists_and_impossible_periods_are_refused() {
+fn empty_lists_and_impossible_periods_are_errors_only_in_forms() {
     let friday = "from = 2026-09-04T00:00:00+09:00, until = 2026-09-05T00:00:00+09:00";
     let on = |day| format!("entry = {{ weekdays = '{day}', {friday} }}\ntime_zone = 'Asia/Tokyo'");
     assert!(read(&on("fri")).is_ok());
@@ -114,17 +122,22 @@ fn empty_lists_and_impossible_periods_are_refused() {
             "suppliers = { partner = 1, percent = 5, sections = [] }",
             "must name",
         ),
+        (
+            "batch = { sections = 'A', from = 2027-01-01T00:00:00Z }\nentry.until = 2026-12-01T00:00:00Z",
+            "never applies",
+        ),
         ("returns = []", "must be a table"),
-        (
-            "returns.exchange = { before = 0, fee = '5%' }",
-            "is a percentage",
-        ),
-        (
-            "sellers = { partner = 1, percent = '5 €' }",
-            "not a percentage",
-        ),
     ] {
-        let said = read(&format!("\n{text}")).expect_err(text).to_string();
+        let file = format!("\n{text}");
+        let (policy, warnings) =
+            prices::policy::read_with_warnings(&file, &known(), moment).expect(text);
+        assert!(
+            policy.is_sound() && warnings[0].contains(words),
+            "{text}: {warnings:?}"
+        );
+        let said = prices::policy::read_strictly(&file, &known(), moment)
+            .expect_err(text)
+            .to_string();
         assert!(
             said.starts_with("line 2") && said.contains(words),
             "{text}: {said}"
