@@ -29,6 +29,8 @@ pub const MOVES: Level = 2;
 pub const SITES: Level = 2;
 #[doc(hidden)]
 pub const SCHEDULES: Level = 3;
+#[doc(hidden)]
+pub const OPEN_ENDED_EVENTS: Level = 4;
 
 /// The first release of onsale that knows a level; for the levels of this version.
 pub const fn release(level: Level) -> &'static str {

@@ -164,6 +164,9 @@ impl Map {
     /// Raising to a level that is reached already changes nothing: the step can be repeated.
     fn raise_level(&mut self, raise: &LogLevel) -> Result<(), MapRejection> {
         let raised = level::read(Some(raise)).map_err(|_| MapRejection::BadValue)?;
+        if self.log_level() < level::SCHEDULES && raised >= level::OPEN_ENDED_EVENTS {
+            self.keep_sales_open_ended();
+        }
         if raised > self.log_level() {
             self.raised_to = raised;
         }

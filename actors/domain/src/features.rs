@@ -129,6 +129,8 @@ features! {
 
     // Release 0.4.
     4 LedgerDigest "Replica digests cover the ledger.";
+    4 OpenEndedEvents "An event from before schedules does not end a day after its start.";
+    4 OffStepAmounts "A returned ticket's value is not rounded to the step if a fee or discount is off that step.";
 }
 
 impl Feature {

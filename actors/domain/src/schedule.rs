@@ -27,6 +27,15 @@ pub struct Schedule {
 stored!(Schedule: starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms moves refund_until_ms);
 
 impl Schedule {
+    /// The `ends_at_ms` of an event without the default end: see `Feature::OpenEndedEvents`.
+    #[doc(hidden)]
+    pub const NO_END: u64 = u64::MAX;
+
+    /// Returns the end that the organiser has set.
+    pub(crate) fn given_end_ms(self) -> Option<u64> {
+        self.ends_at_ms.filter(|at_ms| *at_ms != Schedule::NO_END)
+    }
+
     /// Returns what `Sale::sale_closes_ms` would under this schedule and a policy.
     pub fn sale_closes_ms(&self, policy: &Policy) -> Option<u64> {
         let timetable = Timetable::of(policy);
@@ -101,6 +110,9 @@ impl Timetable {
         ends_ms: Option<u64>,
     ) -> Option<u64> {
         self.gates_close_ms().or_else(|| {
+            if ends_ms == Some(Schedule::NO_END) {
+                return None;
+            }
             if ends_ms.is_some() {
                 return ends_ms.max(self.last_end_ms);
             }

@@ -15,6 +15,7 @@ const _: () = {
     assert!(level::MOVES == Feature::Moves.level());
     assert!(level::SITES == Feature::Sites.level());
     assert!(level::SCHEDULES == Feature::Schedules.level());
+    assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
 };
 
 /// Only rises. A sale that reads it early proposes nothing too soon: what it proposes then comes behind the

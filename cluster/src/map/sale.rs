@@ -154,6 +154,7 @@ impl Map {
         let former = std::mem::replace(&mut sale.organiser, organiser.clone());
         sale.starts_at_ms = *starts_at_ms;
         let before = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
+        sale.details.open_ended = before.open_ended;
         if sale.details.zone.is_empty() {
             sale.details.zone = before.zone;
         }
@@ -161,6 +162,13 @@ impl Map {
             self.release_payment_accounts(*sale_id, &former);
         }
         Ok(())
+    }
+
+    /// Exempts the running sales from the default end that comes with schedules. Nobody could have given them an end.
+    pub(super) fn keep_sales_open_ended(&mut self) {
+        for sale in self.sales.values_mut() {
+            sale.details.open_ended = sale.state == SaleState::Opened;
+        }
     }
 
     pub(super) fn set_test_mode(&mut self, set: &pb::SetTestMode) -> Result<(), MapRejection> {

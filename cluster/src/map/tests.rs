@@ -429,3 +429,26 @@ async fn a_change_of_a_later_version_stops_the_replica() {
     let (_, delivered) = deliver(entry(None)).await;
     assert!(delivered.is_ok(), "an empty change is rejected and no more");
 }
+
+#[test]
+fn running_sale_stays_open_ended_unless_an_earlier_upgrade_gave_it_an_end() {
+    for (levels, is_open_ended) in [
+        (&[4][..], true),
+        (&[2, 4], true),
+        (&[3], false),
+        (&[3, 4], false),
+    ] {
+        let mut map = full_map();
+        let stale = Change::DescribeSale(map.sales[&77].describe());
+        map.apply(&reserve(78, 1)).unwrap();
+        for raised in levels {
+            map.apply(&Change::RaiseLevel(level::write(*raised).unwrap()))
+                .unwrap();
+        }
+        map.apply(&stale).unwrap();
+        assert_eq!(
+            [77, 78].map(|id| map.sales[&id].details.open_ended),
+            [is_open_ended, false]
+        );
+    }
+}

@@ -203,6 +203,7 @@ impl Admin {
         asked.details.zone.clone_from(&entry.details.zone);
         asked.details.file_zone.clone_from(&entry.details.file_zone);
         asked.details.offset.clone_from(&entry.details.offset);
+        asked.details.open_ended = entry.details.open_ended;
         if entry.reserve() != asked.reserve() {
             return Err(another(
                 sale_id,

@@ -7,9 +7,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::level::Level;
 use cluster::map::{SaleEntry, SaleState};
 use cluster::types::GroupId;
+use domain::Feature;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::policy::Policy;
@@ -25,7 +25,6 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::Admin;
 use crate::after_sale::step;
 
-pub(crate) const LEVEL: Level = 3;
 /// The time between two rounds while the map changes, and while it does not.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
@@ -35,9 +34,10 @@ const PAUSE_PER_EVENT: Duration = Duration::from_millis(1);
 fn schedule_of(entry: &SaleEntry) -> Schedule {
     let time = |at_ms: i64| u64::try_from(at_ms).ok().filter(|at_ms| *at_ms > 0);
     let last_move = entry.details.last_move.as_ref();
+    let is_open_ended = entry.details.open_ended && entry.starts_at_ms > 0;
     Schedule {
         starts_at_ms: time(entry.starts_at_ms),
-        ends_at_ms: time(entry.details.ends_at_ms),
+        ends_at_ms: time(entry.details.ends_at_ms).or(is_open_ended.then_some(Schedule::NO_END)),
         sale_opens_at_ms: time(entry.details.sale_opens_at_ms),
         sale_closes_at_ms: time(entry.details.sale_closes_at_ms),
         moves: last_move.map_or(0, |last| last.number),
@@ -49,7 +49,7 @@ impl Admin {
     /// Gives the sale the schedule that the map has. The caller keeps that from changing meanwhile.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
         let schedule = schedule_of(&self.entry(event_id)?);
-        if self.must_have_reached(LEVEL).is_ok()
+        if self.has_feature(Feature::Schedules)
             && self.known_schedule(event_id).await? != Some(schedule)
         {
             self.serve(
@@ -123,7 +123,7 @@ impl Admin {
             |_: &ArchiveNote| Some(None),
         );
         let files = files.await.map_err(|failure| self.read_failed(failure))?;
-        let Some((policy, list)) = files.filter(|_| self.must_have_reached(LEVEL).is_ok()) else {
+        let Some((policy, list)) = files.filter(|_| self.has_feature(Feature::Schedules)) else {
             return Ok(Vec::new());
         };
         let list = list.map(|(_, list)| ("price list", list.source.clone()));
@@ -203,7 +203,7 @@ impl Admin {
     /// Returns the groups that this node leads, or none while it cannot set schedules.
     fn scheduled_groups(&self) -> Vec<GroupId> {
         let cluster = &self.parts.cluster;
-        let is_able = cluster.ready() && self.must_have_reached(LEVEL).is_ok();
+        let is_able = cluster.ready() && self.has_feature(Feature::Schedules);
         let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
         cluster.map().groups.keys().copied().filter(leads).collect()
     }

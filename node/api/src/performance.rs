@@ -112,7 +112,8 @@ fn check(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Proble
         details.sale_closes_at_ms,
     );
     let last_ms = [closes_ms, end_ms].into_iter().find(|at_ms| *at_ms != 0);
-    let last_ms = last_ms.or((start_ms > 0).then_some(start_ms + 86_400_000));
+    let last_ms =
+        last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
     let why = if end_ms.min(opens_ms).min(closes_ms) < 0 {
         "ends_at, sale_opens_at and sale_closes_at must be after 1970".to_owned()
     } else if end_ms != 0 && start_ms == 0 {

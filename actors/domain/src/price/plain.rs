@@ -85,6 +85,21 @@ impl List {
         rest
     }
 
+    /// Returns whether a fixed fee, the floor or the amount of a rule is not a multiple of the step.
+    #[doc(hidden)]
+    pub fn has_off_step_amount(&self) -> bool {
+        use super::Kind::*;
+        let of_rules = self.terms.rules().iter().map(|rule| match &rule.kind {
+            Amount { off } => *off,
+            Set { price } | First { price, .. } | Bundle { price, .. } => *price,
+            Percent { .. } | Cheapest { .. } => 0,
+        });
+        let fees = self.fees.iter().map(|fee| fee.amount);
+        fees.chain(of_rules)
+            .chain([self.terms.floor()])
+            .any(|amount| self.chargeable(amount) != amount)
+    }
+
     /// Rounds down to an amount that can be charged.
     pub(crate) fn chargeable(&self, amount: i64) -> i64 {
         amount.saturating_sub(amount.checked_rem(self.terms.step).unwrap_or(0))

@@ -41,7 +41,7 @@ impl Sale {
         let ways = self.policy().entry.ways.iter();
         ways.flat_map(|way| [way.from_ms, way.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
-            .chain(self.desk().schedule.and_then(|it| it.ends_at_ms))
+            .chain(self.desk().schedule.and_then(|it| it.given_end_ms()))
             .chain([postponed_ms, self.policy().starts_at_ms])
             .fold(starts_at_ms, u64::max)
     }

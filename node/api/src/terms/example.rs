@@ -83,7 +83,8 @@ impl Draft {
         let set = |at_ms: i64| (at_ms > 0).then_some(at_ms as u64);
         let schedule = Schedule {
             starts_at_ms: set(saved.starts_at_ms),
-            ends_at_ms: set(self.details.ends_at_ms),
+            ends_at_ms: set(self.details.ends_at_ms)
+                .or(self.details.open_ended.then_some(Schedule::NO_END)),
             sale_opens_at_ms: set(self.details.sale_opens_at_ms),
             sale_closes_at_ms: set(self.details.sale_closes_at_ms),
             ..Schedule::default()
@@ -138,7 +139,7 @@ impl Draft {
                 ..Examples::default()
             },
             order: list.map(|mut list| {
-                list.list.terms.set_corrected(saved.is_corrected);
+                list.allow_corrected(saved.is_corrected);
                 with_event(&saved.map, saved.starts_at_ms, |event| {
                     list.preview(&ask, Some(event))
                 })

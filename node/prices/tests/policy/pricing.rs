@@ -257,3 +257,22 @@ fn equal_baskets_of_one_batch_use_up_their_discounts() {
         );
     }
 }
+
+#[test]
+fn fee_off_the_step_is_returned_with_its_ticket() {
+    let prices = format!("{HEAD}step = 1\nfee = {{ name = 'a', amount = 1.50 }}");
+    let keeps_fees = "returns.refund_tiers = { before = 0 }";
+    for (level, policy, expected) in [
+        (3, "", [10_200, 10_100]),
+        (NEWEST, "", [10_150; 2]),
+        (NEWEST, keeps_fees, [10_000; 2]),
+    ] {
+        let mut shop = Shop::at_level(level, &prices, policy);
+        let order = shop.buy(2, "");
+        shop.has_posted("Provider 20300, Organiser -20000, FeeIncome -300");
+        assert_eq!(
+            [0, 1].map(|place| shop.give_back(order, &[place]).unwrap()),
+            expected
+        );
+    }
+}

@@ -123,6 +123,9 @@ fn sale_closes_with_the_event_unless_the_organiser_sets_a_time() {
         (day(0), day(3), None, day(5), day(5)),
         (day(0), day(3), day(2), day(5), day(2)),
         (day(0), None, day(9), None, day(9)),
+        (day(0), Some(Schedule::NO_END), None, None, None),
+        (day(0), Some(Schedule::NO_END), None, day(5), day(5)),
+        (day(0), Some(Schedule::NO_END), day(9), None, day(9)),
     ] {
         let mut shop = Shop::new("");
         let schedule = Schedule {

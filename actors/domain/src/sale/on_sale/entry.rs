@@ -55,7 +55,7 @@ impl Sale {
             }
             _ => {}
         }
-        let ends_ms = self.desk().schedule.and_then(|it| it.ends_at_ms);
+        let ends_ms = self.desk().schedule.and_then(|it| it.given_end_ms());
         ends_ms.is_some_and(|ends_ms| {
             !policy
                 .entry
@@ -83,7 +83,7 @@ impl Sale {
             return false;
         };
         let entry = &self.policy().entry;
-        let ends_ms = self.desk().schedule.and_then(|it| it.ends_at_ms);
+        let ends_ms = self.desk().schedule.and_then(|it| it.given_end_ms());
         let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
         let until_ms = entry
             .ways
