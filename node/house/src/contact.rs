@@ -124,7 +124,7 @@ pub async fn resend(
 
 impl ContactDetails {
     fn onto(self, mut person: Person) -> Result<Person, Problem> {
-        let old_email = person.mail.to_lowercase();
+        let (old_email, old_phone) = (person.mail.to_lowercase(), person.phone.clone());
         for (field, given, known) in [
             ("name", self.name, &mut person.name),
             ("email", self.email, &mut person.mail),
@@ -143,7 +143,15 @@ impl ContactDetails {
                 *known = checked(field, &given)?;
             }
         }
-        check_addresses(&person)?;
+        // A partner may have stored a text that this form refuses. It must not block other corrections.
+        let mut changed = person.clone();
+        if changed.phone == old_phone {
+            changed.phone.clear();
+        }
+        if changed.mail.to_lowercase() == old_email {
+            changed.mail.clear();
+        }
+        check_addresses(&changed)?;
         if person.name.is_empty() && person.mail.is_empty() && person.phone.is_empty() {
             return Err(Problem::bad_request(
                 "give a name, an email address or a phone number",

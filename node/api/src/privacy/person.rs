@@ -1,5 +1,6 @@
 //! Personal data in plain text. It exists only in a node's memory, on its way into an envelope or out of one.
 
+use domain::Feature;
 use domain::stored::Stored;
 use units::text::person::Terms;
 
@@ -64,7 +65,12 @@ impl Person {
         let is_plain = self.texts()[LEVEL_2_TEXTS..]
             .iter()
             .all(|(_, text)| text.is_empty());
-        if is_plain { 2 } else { 3 }
+        let feature = if is_plain {
+            Feature::PersonalData
+        } else {
+            Feature::ContactDetails
+        };
+        feature.level()
     }
 
     /// Returns each malformed field with what it must be. No message repeats the field's value.
@@ -162,7 +168,7 @@ impl Person {
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         // Equal contacts must have equal bytes in every version, or a repeated call would notify the buyer again.
-        let count = if self.level() > 2 {
+        let count = if Feature::ContactDetails.is_active_at(self.level()) {
             usize::MAX
         } else {
             LEVEL_2_TEXTS

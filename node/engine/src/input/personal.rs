@@ -54,7 +54,45 @@ impl<M: Personal> ToRecord for Sealed<M> {
 }
 
 impl Violations {
+    /// Reads a buyer's contact. Its phone number can be any text, because it need not be one that takes an SMS.
     pub fn contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
+        let person = self.contact_texts(field, contact);
+        self.add_faults(field, &person, |name| name == "phone");
+        person
+    }
+
+    /// Reads the contact of a call that took any text in release 0.2. The buyer may have paid and left, so a malformed
+    /// email address is refused only if nothing else could be delivered either.
+    fn released_contact(&mut self, field: &str, contact: &pb::Contact) -> Person {
+        let mut contact = contact.clone();
+        for text in [
+            &mut contact.name,
+            &mut contact.mail,
+            &mut contact.phone,
+            &mut contact.paper_to,
+            &mut contact.invoice_to,
+        ] {
+            text.retain(|letter| letter.is_control() || !units::text::is_forbidden(letter));
+        }
+        let person = self.contact_texts(field, &contact);
+        let others = [&person.phone, &person.paper_to, &person.invoice_to];
+        let is_useful =
+            others.iter().any(|text| !text.is_empty()) || is_private_address(&person.mail);
+        self.add_faults(field, &person, |name| {
+            name == "phone" || name == "mail" && is_useful
+        });
+        person
+    }
+
+    fn add_faults(&mut self, field: &str, person: &Person, is_excused: impl Fn(&str) -> bool) {
+        for (name, fault) in person.faults() {
+            if !is_excused(name) {
+                self.add(&format!("{field}.{name}"), fault);
+            }
+        }
+    }
+
+    fn contact_texts(&mut self, field: &str, contact: &pb::Contact) -> Person {
         let pb::Contact {
             name,
             language,
@@ -68,7 +106,7 @@ impl Violations {
         } = contact;
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let mut line = |name: &str, text: &str| self.line(&format!("{field}.{name}"), text);
-        let person = Person {
+        Person {
             subject: line("subject", subject),
             name: line("name", name),
             language: line("language", language),
@@ -80,16 +118,19 @@ impl Violations {
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
             note: String::new(),
-        };
-        for (name, fault) in person.faults() {
-            self.add(&format!("{field}.{name}"), fault);
         }
-        person
     }
 
     /// Reads a contact whose only purpose is to be notified.
     pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
-        let person = self.contact(field, contact);
+        let person = self.contact_texts(field, contact);
+        self.add_faults(field, &person, |name| {
+            name == "phone" && !person.mail.is_empty()
+        });
+        self.with_address(field, person)
+    }
+
+    fn with_address(&mut self, field: &str, person: Person) -> Person {
         if person.mail.is_empty() && person.phone.is_empty() {
             self.add(field, "must have an email address or a phone number");
         }
@@ -111,6 +152,14 @@ impl Violations {
     }
 }
 
+/// Returns whether an email address lacks only a dot in its domain. A private SMTP server can deliver to it.
+fn is_private_address(address: &str) -> bool {
+    address
+        .rsplit_once('@')
+        .is_some_and(|(_, domain)| !domain.contains('.'))
+        && units::email::to_ascii(&format!("{address}.example")).is_ok()
+}
+
 impl Personal for GiveTicketRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
         check.holder(&self.holder, &self.document, &self.subject)
@@ -127,12 +176,49 @@ impl Personal for DescribeOrderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
         self.contact
             .as_ref()
-            .map(|contact| check.contact("contact", contact))
+            .map(|contact| check.released_contact("contact", contact))
     }
 }
 
 impl Personal for AskReminderRequest {
     fn person(&self, check: &mut Violations) -> Option<Person> {
-        Some(check.reachable("contact", &self.contact.clone().unwrap_or_default()))
+        let person = check.released_contact("contact", &self.contact.clone().unwrap_or_default());
+        Some(check.with_address("contact", person))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn untidy_field_does_not_lose_the_contact() {
+        for (mail, phone, paper_to, is_accepted) in [
+            ("ada@example.org", "020 7946 0123 ext. 12", "", true),
+            ("", "ask at reception", "", true),
+            ("n/a", "07700 900123", "", true),
+            ("none", "", "1 High Street", true),
+            ("ada@intranet", "", "", true),
+            ("ada@example,org", "", "", false),
+        ] {
+            let contact = pb::Contact {
+                name: "Ada\u{202e}".into(),
+                mail: mail.into(),
+                phone: phone.into(),
+                paper_to: paper_to.into(),
+                ..Default::default()
+            };
+            let request = DescribeOrderRequest {
+                contact: Some(contact),
+                ..Default::default()
+            };
+            let mut check = Violations::default();
+            let person = request.person(&mut check).unwrap();
+            assert_eq!(
+                [person.name, person.mail, person.phone],
+                ["Ada", mail, phone]
+            );
+            assert_eq!(check.0.is_empty(), is_accepted, "{mail}, {phone}");
+        }
     }
 }
