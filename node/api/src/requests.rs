@@ -91,19 +91,6 @@ pub fn instant(field: &str, text: &str) -> Result<u64, Problem> {
     moment(field, text).map(|ms| u64::try_from(ms).unwrap_or(0))
 }
 
-/// Refuses a period that ends before it starts, which would silently match nothing.
-fn check_period(from: Option<&str>, end_field: &str, end: Option<&str>) -> Result<(), Problem> {
-    match (
-        from.and_then(timestamp::read),
-        end.and_then(timestamp::read),
-    ) {
-        (Some(from), Some(end)) if end < from => Err(Problem::bad_request(format!(
-            "{end_field}: must not be before from"
-        ))),
-        _ => Ok(()),
-    }
-}
-
 /// RFC 3339 as Unix milliseconds.
 pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
     timestamp::read(text).ok_or_else(|| {

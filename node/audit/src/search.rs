@@ -113,9 +113,6 @@ impl Search {
         };
         let until_ms = moment("until", &query.until)?.unwrap_or(u64::MAX);
         let from_ms = moment("from", &query.from)?.unwrap_or(0);
-        if until_ms < from_ms {
-            return Err("until: must not be before from".into());
-        }
         let mut end = (until_ms, String::new(), 0);
         if let Some(page) = &query.page {
             end = end.min(

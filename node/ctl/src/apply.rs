@@ -248,6 +248,7 @@ fn carry_out(
         }
         Step::Season(name) => warnings.extend(season::link(client, id, &name)?),
         Step::Arm(queue) => {
+            crate::terminal::warn(queue.warning().as_slice());
             _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?
         }
         Step::Move(times) => {

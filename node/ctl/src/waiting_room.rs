@@ -152,6 +152,7 @@ fn armed(client: &Client, arm: Arm) -> anyhow::Result<Shown> {
         high_demand,
     };
     let applied: Applied = client.post(&format!("/v1/events/{event}/queue"), &body)?;
+    crate::terminal::warn(&applied.warnings);
     Shown::new(
         &applied,
         tables::applied(&applied, "waiting room enabled") + &times,
@@ -207,6 +208,7 @@ fn change(
     let before = settings.clone();
     change(&mut settings);
     let applied: Applied = client.put(&format!("/v1/events/{event}/queue"), &settings)?;
+    crate::terminal::warn(&applied.warnings);
     if queue
         .lanes
         .iter()

@@ -57,13 +57,16 @@ pub fn rows(rows: &mut RouteTable) {
 
 pub async fn arm(call: Call) -> Response {
     let settings = call.json::<ArmQueue>()?;
+    let warning = settings.warning();
     let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
     decided(call, move |admin, event_id, key| async move {
-        if is_high_demand {
+        let mut applied = if is_high_demand {
             admin.open_high_demand_room(event_id, key, room).await
         } else {
             admin.open_room(event_id, key, room).await
-        }
+        }?;
+        applied.warnings.extend(warning);
+        Ok(applied)
     })
     .await
 }
@@ -76,7 +79,7 @@ pub async fn show(call: Call) -> Response {
 
 pub async fn set(call: Call) -> Response {
     let settings: QueueSettings = call.json()?;
-    settings.check()?;
+    let warning = settings.check().err().map(|problem| problem.detail);
     let QueueSettings {
         paused,
         closed,
@@ -96,7 +99,9 @@ pub async fn set(call: Call) -> Response {
             },
             weights: &weights,
         });
-        admin.command(event_id, key, set).await
+        let mut applied = admin.command(event_id, key, set).await?;
+        applied.warnings.extend(warning);
+        Ok(applied)
     })
     .await
 }

@@ -24,7 +24,7 @@ const COLUMNS: usize = 4;
 struct Sketch {
     #[serde(default)]
     name: String,
-    #[serde(default, deserialize_with = "non_empty")]
+    #[serde(default)]
     stops: Vec<String>,
     /// Its label, or whether there is one.
     stage: Option<toml::Value>,
@@ -57,9 +57,9 @@ struct Section {
     restricted_view: List<String>,
     #[serde(default)]
     blocked: List<String>,
-    #[serde(default, deserialize_with = "non_empty")]
+    #[serde(default)]
     days: Vec<toml::Value>,
-    #[serde(default, deserialize_with = "non_empty")]
+    #[serde(default)]
     times: Vec<toml::Value>,
 }
 
@@ -230,12 +230,14 @@ impl Sketch {
 impl Section {
     fn size(&self) -> Result<Size, &'static str> {
         match (self.places, self.rows, self.seats) {
-            (Some(1..), None, None) if self.aisle_after.is_empty() => Ok(STANDING),
+            (Some(1..), None, None) if self.aisle_after.len() <= 1 => Ok(STANDING),
+            // Release 0.2 took one number, and ignored it if it was outside the row.
             (_, _, seats)
-                if self
-                    .aisle_after
-                    .iter()
-                    .any(|&last| last == 0 || Some(last) >= seats) =>
+                if self.aisle_after.len() > 1
+                    && self
+                        .aisle_after
+                        .iter()
+                        .any(|&last| last == 0 || Some(last) >= seats) =>
             {
                 Err("`aisle_after` must be at least 1 and less than `seats`")
             }

@@ -69,7 +69,6 @@ impl CatalogueQuery {
             CatalogueOrder::Hot => EventOrder::Hot,
             CatalogueOrder::Upcoming => EventOrder::Upcoming,
         };
-        super::check_period(self.from.as_deref(), "until", self.until.as_deref())?;
         Ok(SearchEventsRequest {
             from_ms: at("from", &self.from)?,
             until_ms: at("until", &self.until)?,

@@ -88,7 +88,6 @@ impl OrderQuery {
             text.as_deref()
                 .map_or(Ok(none), |text| instant(field, text))
         };
-        super::check_period(self.from.as_deref(), "until", self.until.as_deref())?;
         Ok(Filter {
             words: self.q.clone(),
             state: self.state.map(|state| match state {

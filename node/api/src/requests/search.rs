@@ -41,7 +41,6 @@ impl SearchQuery {
             )));
         }
         let buyer = self.buyer.map(|text| chosen_key("buyer", &text));
-        super::check_period(self.from.as_deref(), "to", self.to.as_deref())?;
         Ok(Search {
             event: self.event,
             partner: self.partner,

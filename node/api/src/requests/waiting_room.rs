@@ -74,6 +74,14 @@ fn hold_ms() -> u32 {
 }
 
 impl ArmQueue {
+    /// Returns a warning if the limits admit nobody.
+    #[doc(hidden)]
+    pub fn warning(&self) -> Option<String> {
+        check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
+            .err()
+            .map(|problem| problem.detail)
+    }
+
     pub fn into_domain(self) -> Result<NewRoom, Problem> {
         let ArmQueue {
             lobby_at,
@@ -87,7 +95,6 @@ impl ArmQueue {
             lanes,
             high_demand: _,
         } = self;
-        check_limits(per_minute, at_the_desk, hold_ms)?;
         let times = MoveQueue { lobby_at, opens_at };
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let lane = |lane: QueueLane| LaneRules {
@@ -160,7 +167,7 @@ pub struct QueueSettings {
 }
 
 impl QueueSettings {
-    /// Refuses limits that admit nobody, unless the request pauses admission anyway.
+    /// Reports limits that admit nobody, unless the request pauses admission anyway.
     pub fn check(&self) -> Result<(), Problem> {
         if self.paused {
             return Ok(());
@@ -235,7 +242,7 @@ fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>
         .collect())
 }
 
-/// Refuses 0, which means "no limit" elsewhere but would stop admission here.
+/// Reports 0, which means "no limit" elsewhere but would stop admission here.
 fn check_limits(
     per_minute: Option<u32>,
     max_active: Option<u32>,
@@ -244,14 +251,14 @@ fn check_limits(
     for (field, limit) in [("per_minute", per_minute), ("max_active", max_active)] {
         if limit == Some(0) {
             return Err(Problem::bad_request(format!(
-                "{field}: 0 would admit nobody. For no limit, omit it, or use `none` with `onsale ctl queue set`. \
+                "{field}: 0 admits nobody. For no limit, omit it, or use `none` with `onsale ctl queue set`. \
                  To stop admission, use `onsale ctl queue pause`"
             )));
         }
     }
     if hold_ms == 0 {
         return Err(Problem::bad_request(
-            "hold_ms: 0 would keep admission at its slowest rate. Use 1 or more; the default is 250",
+            "hold_ms: 0 keeps admission at its slowest rate. Use 1 or more; the default is 250",
         ));
     }
     Ok(())

@@ -55,7 +55,7 @@ pub struct EventFile {
     #[serde(default)]
     pub open: bool,
     /// Makes several events of the file.
-    #[serde(default, deserialize_with = "plan::non_empty")]
+    #[serde(default)]
     pub season: Vec<super::season::Fixture>,
     /// The name in a season file, which all its events share.
     #[serde(skip)]

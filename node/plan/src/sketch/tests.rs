@@ -64,14 +64,13 @@ fn a_fault_names_its_section_and_its_cause() {
             "two sections are called",
         ),
         (
-            "places = 5\ndays = []\ntimes = []",
-            "line 4 (`days = []`): the list is empty",
-        ),
-        (
             &format!("rows = 400\nseats = 400\ncategory = '{}'", "x".repeat(201)),
             "x…\" is longer than 200",
         ),
-        ("rows = 2\nseats = 5\naisle_after = 9", "less than `seats`"),
+        (
+            "rows = 2\nseats = 5\naisle_after = [2, 9]",
+            "less than `seats`",
+        ),
         (
             "rows = 2\nseats = 5\nwheelchair = 'A/1'",
             "which are \"1-2/1-5\"",
@@ -151,4 +150,14 @@ fn section_has_letters_bands_and_wheelchair_places() {
             .eq(["Top", "Nave"])
     );
     assert_eq!(map.stage.unwrap().label, "Altar");
+}
+
+#[test]
+fn keys_without_effect_are_accepted() {
+    for rest in [
+        "places = 5\ndays = []\ntimes = []",
+        "rows = 2\nseats = 5\naisle_after = 5",
+    ] {
+        read(format!("stops = []\n[[section]]\nname = 'A'\n{rest}")).expect(rest);
+    }
 }

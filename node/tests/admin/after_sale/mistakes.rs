@@ -54,14 +54,15 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     }
     let entry = "entry.until = 2092-01-01T00:00:00Z";
     assert_eq!(run(policy, entry), (true, String::new()));
-    for late in ["batch.from", "reminder.sale_opens"] {
-        check(
-            policy,
-            &format!("{entry}\n{late} = 2093-01-01T00:00:00Z"),
-            false,
-            "never applies",
-        );
-    }
+    let late = "reminder = { at = 2089-01-01T00:00:00Z, sale_opens = 2093-01-01T00:00:00Z }";
+    check(policy, &format!("{entry}\n{late}"), true, "never applies");
+    let fee = "step = 0.05\nfee = { name = 'Booking', amount = 1.51 }";
+    check(
+        prices,
+        &format!("{PRICES}{fee}"),
+        true,
+        "charged as it is written",
+    );
     check(
         policy,
         &entry.replace("2092", "2089"),
@@ -71,9 +72,10 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     check(
         policy,
         "entry.doors = 'north, south'",
-        false,
+        true,
         "several entries",
     );
+    check(policy, "# No rules", true, "the policy is empty");
 
     check(
         "keys add --role sre --until 2020-01-01T00:00Z",
@@ -88,11 +90,18 @@ fn mistakes_are_reported_with_their_line_and_cause() {
         "Theatre",
     );
 
+    let at = format!("/v1/events/{event}/queue");
+    house.done("POST", &at, r#"{"lobby_at": "2089-01-01T09:00:00Z", "opens_at": "2089-01-01T10:00:00Z", "per_minute": 0}"#);
+    check("queue set EVENT --max-active 0", "", true, "admits nobody");
+    let backwards = "from=2089-02-01T00:00:00Z&until=2089-01-01T00:00:00Z";
+    for route in ["reports/orders", "catalogue", "audit"] {
+        house.done("GET", &format!("/v1/{route}?{backwards}"), "");
+    }
+
     let queue = "name = 'A'\nplan = 'a'\n[queue]\nlobby_at = 2099-01-01T09:00:00Z\nopens_at = 2099-01-01T10:00:00Z";
     for (key, value) in [
         ("pass_tickets", "0"),
         ("pass_ttl_s", "0"),
-        ("max_active", "0"),
         ("lanes", "[{ weight = 0 }]"),
     ] {
         check(
