@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::level::{FIRST, Level};
+use cluster::level::FIRST;
+use domain::Feature;
 use domain::after_sale::{RETRYING_MAX, UndeliveredMessage};
 use domain::command::{Resolution, Service};
 use domain::ids::IdempotencyKey;
@@ -21,7 +22,6 @@ use serde_json::{Value, json};
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
 
-const LEVEL: Level = 3;
 /// A new cluster takes requests for up to this long before it has raised its log level.
 const FOUNDING_MAX: Duration = Duration::from_secs(2);
 
@@ -33,7 +33,7 @@ impl Admin {
         let mut version = cluster.map_version();
         let founded = async { while is_founding() && version.changed().await.is_ok() {} };
         let _is_older_cluster = tokio::time::timeout(FOUNDING_MAX, founded).await;
-        if self.must_have_reached(LEVEL).is_ok() {
+        if self.has_feature(Feature::DefaultEmails) {
             self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?)
                 .await?;
         }
@@ -173,7 +173,7 @@ impl Admin {
         mut resolution: Resolution,
         to: Option<String>,
     ) -> Answer<Applied> {
-        self.must_have_reached(LEVEL)?;
+        self.require_feature(Feature::RetryLists)?;
         self.sync_default_email(event_id).await?;
         let (name, sequence) = (resolution.destination.clone(), resolution.sequence);
         let read = self.report(event_id, move |sale, _| {

@@ -25,7 +25,7 @@ const SUSPECTS_MAX: u32 = 3;
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overtaking {
-    /// Log level 2 cannot store a retry list.
+    /// The receiver needs strict order, or the log level cannot store a retry list.
     Never,
     /// Only after repeated failures, because the receiver may follow `previous`.
     LastResort,

@@ -6,6 +6,7 @@ use std::sync::{Arc, LazyLock};
 use actors::SaleHandle;
 use actors::outbox_worker::{record, record_with_key};
 use anyhow::{Context as _, ensure};
+use domain::Feature;
 use domain::Sale;
 use domain::after_sale::{OutboxTopic, Position, UndeliveredMessage};
 use domain::command::{Attempts, Command, Delivery, Service};
@@ -24,8 +25,6 @@ use crate::notifications::messages::{Draft, Letterhead, SaleFacts};
 
 /// The most outbox entries that one read of the sale examines.
 const ENTRIES_MAX: u32 = 1_000;
-/// The log level that stores retry lists.
-const LEVEL: u32 = 3;
 
 pub struct Session<'a> {
     dispatcher: &'a Dispatcher,
@@ -60,19 +59,20 @@ impl<'a> Session<'a> {
         from: &Position,
         is_outdated: impl Fn() -> bool + Send,
     ) -> anyhow::Result<()> {
-        let read = sale.read(|sale| (sale.trials(), sale.level(), sale.ticket_secret().is_some()));
-        let (trials, level, has_secret) = read.await?;
+        let read = sale.read(|sale| {
+            (
+                sale.trials(),
+                sale.level(),
+                sale.ticket_secret().is_some(),
+                sale.desk().default_email.is_empty(),
+            )
+        });
+        let (trials, level, has_secret, is_older_event) = read.await?;
         if !has_secret {
             make_ticket_secret(sale).await?;
         }
         let connections = destination.config.connections();
-        let overtaking = if level < LEVEL {
-            Overtaking::Never
-        } else if is_webhook(&destination.config) {
-            Overtaking::LastResort
-        } else {
-            Overtaking::Free
-        };
+        let overtaking = overtaking(&destination.config, level, is_older_event);
         let mut session = Session {
             dispatcher,
             destination,
@@ -220,7 +220,7 @@ impl<'a> Session<'a> {
             return Ok(());
         };
         let (destination, trials) = (self.destination.config.name.clone(), self.trials);
-        let service = if self.level < LEVEL {
+        let service = if !Feature::RetryLists.is_active_at(self.level) {
             let delivery = Delivery {
                 destination,
                 trials,
@@ -323,6 +323,48 @@ impl Scan {
             is_behind: numbers.start < sale.news_len(),
             end: numbers.start,
             messages,
+        }
+    }
+}
+
+/// Release 0.2 promised webhooks in strict order. That holds for its events, which are those without a default email,
+/// and for any destination that asks for one connection.
+fn overtaking(config: &post::DestinationConfig, level: u32, is_older_event: bool) -> Overtaking {
+    if !Feature::RetryLists.is_active_at(level) {
+        Overtaking::Never
+    } else if !is_webhook(config) {
+        Overtaking::Free
+    } else if config
+        .connections
+        .map_or(is_older_event, |count| count == 1)
+    {
+        Overtaking::Never
+    } else {
+        Overtaking::LastResort
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn webhooks_keep_strict_order_for_older_events_and_on_request() {
+        for (connections, is_older_event, expected) in [
+            (None, true, Overtaking::Never),
+            (Some(1), false, Overtaking::Never),
+            (None, false, Overtaking::LastResort),
+            (Some(4), true, Overtaking::LastResort),
+        ] {
+            let config = post::DestinationConfig {
+                to: "https://shop.example/hook".into(),
+                connections,
+                ..Default::default()
+            };
+            assert_eq!(
+                overtaking(&config, Feature::HIGHEST_LEVEL, is_older_event),
+                expected
+            );
         }
     }
 }
