@@ -57,9 +57,11 @@ const ORDER_AMOUNTS: [Column; 3] = [
     Column::summed("fees", Money),
     Column::summed("tax", Money),
 ];
-const TICKET_AMOUNTS: [Column; 2] = [
+const TICKET_ADDITIONS: [Column; 3] = [
     Column::summed("discount", Money),
     Column::new("tax_percent", Text),
+    // The `number` of gRPC and webhooks, which has no check letters.
+    Column::new("short_number", Text),
 ];
 
 /// A cell of a spreadsheet holds 32,767 characters.
@@ -76,7 +78,7 @@ impl List {
     pub fn columns(self) -> Vec<Column> {
         match self {
             List::Orders => [&OF_ORDERS[..], &OF_ANY_ROW, &ORDER_AMOUNTS].concat(),
-            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW, &TICKET_AMOUNTS].concat(),
+            List::Tickets => [&OF_TICKETS[..], &OF_ANY_ROW, &TICKET_ADDITIONS].concat(),
         }
     }
 
@@ -137,7 +139,11 @@ impl List {
                             entry.map_or(Cell::Empty, |scan| event.moment(scan.at_ms as i64)),
                             ticket.price.map_or(Cell::Empty, |price| event.money(price)),
                         ],
-                        &[event.money(discount), rate],
+                        &[
+                            event.money(discount),
+                            rate,
+                            Cell::Text(TicketId::short(ticket.number)),
+                        ],
                     )
                 }),
         );
