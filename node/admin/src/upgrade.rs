@@ -1,18 +1,87 @@
-//! The cluster's log level for operators: who is missing, and raising it.
+//! The cluster's log level for operators: who is missing, what raising it changes, and raising it.
 
+mod effects;
+
+use std::time::Duration;
+
+use cluster::map::{SaleEntry, SaleState};
 use cluster::{Levels, RaiseFailure};
+use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses::{Upgrade, UpgradedNode};
+use onsale_api::responses::{AffectedEvent, Upgrade, UpgradeReport, UpgradedNode};
+use onsale_engine::archive::ArchiveNote;
+use tokio::time::{Instant, timeout_at};
 
 use crate::Admin;
 use crate::refusals::map_failed;
 
 const LOG_TARGET: &str = "onsale::serve::admin::upgrade";
+/// This node and then the others examine their events, and the level is raised, all within one request.
+const EXAMINE_LIMIT: Duration = Duration::from_secs(6);
+const EXAMINED_AT_ONCE: usize = 16;
 
 impl Admin {
     pub async fn read_upgrade(&self) -> Upgrade {
         view(&self.parts.cluster.ask_levels().await)
+    }
+
+    /// Returns every event by ID, with what finishing the upgrade would change. Only local replicas are examined.
+    #[doc(hidden)]
+    pub async fn preview_upgrade(&self) -> UpgradeReport {
+        let upgrade = self.read_upgrade().await;
+        let is_pending =
+            |entry: &&SaleEntry| !upgrade.finished && entry.state != SaleState::Reserved;
+        let mut entries: Vec<_> = self
+            .map()
+            .sales
+            .values()
+            .filter(is_pending)
+            .cloned()
+            .collect();
+        // If time runs out, the events that still sell have been examined.
+        entries.sort_by_key(|entry| entry.state);
+        let (level, deadline) = (upgrade.log_level, Instant::now() + EXAMINE_LIMIT);
+        let events =
+            futures::stream::iter(entries).map(|entry| self.examine(entry, level, deadline));
+        let mut events: Vec<_> = events.buffer_unordered(EXAMINED_AT_ONCE).collect().await;
+        events.sort_by_key(|event| event.event_id);
+        UpgradeReport { upgrade, events }
+    }
+
+    async fn examine(&self, entry: SaleEntry, level: u32, deadline: Instant) -> AffectedEvent {
+        let (event_id, name) = (entry.sale_id, entry.name.clone());
+        let read = async {
+            let replica = self
+                .replica(event_id)
+                .ok()
+                .filter(|_| Instant::now() < deadline)?;
+            let read = replica.read_or_note(
+                move |sale, _| effects::changes(level, Some((sale, &entry))),
+                |_: &ArchiveNote| None,
+            );
+            read.await.ok()
+        };
+        let changes = timeout_at(deadline, read).await.ok().flatten();
+        AffectedEvent {
+            event_id,
+            name,
+            examined: changes.is_some(),
+            changes: changes.unwrap_or_else(|| effects::changes(level, None)),
+        }
+    }
+
+    /// Returns the HTTP addresses of the other nodes that respond and run the new version.
+    #[doc(hidden)]
+    pub fn upgraded_peers(&self, upgrade: &Upgrade) -> Vec<String> {
+        let (map, here) = (self.map(), self.parts.cluster.node_id());
+        let peers = upgrade
+            .nodes
+            .iter()
+            .filter(|node| node.missing.is_empty() && node.node_id != here);
+        peers
+            .filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone()))
+            .collect()
     }
 
     pub async fn raise_level(&self) -> Answer<Upgrade> {

@@ -59,6 +59,8 @@ pub use self::seats::{
 pub use self::shedding::*;
 pub use self::standby::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use self::tickets::{ScannerKey, TicketCheck};
+#[doc(hidden)]
+pub use self::upgrade::{AffectedEvent, BehaviourChange, UpgradeReport};
 pub use self::upgrade::{Upgrade, UpgradedNode};
 pub use self::waiting_room::{PassKeyList, PassKeyView, Queue, QueueLaneView};
 

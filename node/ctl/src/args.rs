@@ -320,6 +320,9 @@ pub enum Tickets {
         event: u64,
         /// The text in the ticket's QR code.
         code: String,
+        /// Exit with 0 for an invalid ticket too, so that only a failed request stops a script.
+        #[arg(long)]
+        exit_zero: bool,
     },
     /// Print the public key that scanners use to verify the event's codes.
     Key {
@@ -595,7 +598,11 @@ pub enum Nodes {
 #[derive(Subcommand, Debug)]
 pub enum Upgrade {
     /// Enable the new version's features. Every node must run it, and you cannot downgrade afterwards.
-    Finish,
+    Finish {
+        /// List the events whose behaviour would change, and change nothing.
+        #[arg(long)]
+        dry_run: bool,
+    },
 }
 
 #[derive(Subcommand, Debug)]

@@ -44,6 +44,7 @@ mod tickets;
 mod top;
 mod unchanged;
 mod undelivered;
+mod upgrade;
 mod uploads;
 mod venue_time;
 pub mod verify_queue;
@@ -153,7 +154,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
-        args::Noun::Upgrade { verb } => operations::upgrade(&client, verb)?,
+        args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
         args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
         args::Noun::Release(verb) => feature_flags::run(&client, verb)?,
         args::Noun::Shed(asked) => shedding::shed(&client, asked)?,

@@ -4,11 +4,11 @@ use onsale_api::invitation;
 use onsale_api::requests::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
 use onsale_api::responses::{
     Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
-    OrderRow, PartnerList, PartnerView, Sampling, Upgrade,
+    OrderRow, PartnerList, PartnerView, Sampling,
 };
 use serde_json::{Value, json};
 
-use super::args::{self, Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
+use super::args::{Groups, Holds, InItsPartnersName, Keys, Nodes, Orders, Partners, Search};
 use super::{Shown, replacement, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
@@ -257,14 +257,6 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Shown> {
             Shown::new(&told, format!("node {node} traces {share} % {words}\n"))
         }
     }
-}
-
-pub fn upgrade(client: &Client, verb: Option<args::Upgrade>) -> anyhow::Result<Shown> {
-    let upgrade: Upgrade = match verb {
-        None => client.get("/v1/upgrade")?,
-        Some(args::Upgrade::Finish) => client.post("/v1/upgrade/finish", &json!({}))?,
-    };
-    Shown::new(&upgrade, tables::upgrade(&upgrade))
 }
 
 pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Shown> {

@@ -9,11 +9,15 @@ use crate::client::Client;
 
 pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Shown> {
     match verb {
-        Tickets::Check { event, code } => {
+        Tickets::Check {
+            event,
+            code,
+            exit_zero,
+        } => {
             let path = format!("/v1/events/{event}/tickets/check");
             let check: TicketCheck = client.post(&path, &json!({ "code": code }))?;
             let shown = Shown::new(&check, told(&check))?;
-            if !check.is_good {
+            if !check.is_good && !exit_zero {
                 crate::print(shown, as_json)?;
                 anyhow::bail!("the ticket is not valid");
             }

@@ -164,7 +164,9 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
             json!({ "breakers": [{ "name": name, "state": "closed", "failures": 0 }] }),
             "the breaker was already closed",
         ),
-        Noun::Upgrade { verb: Some(_) } => (
+        Noun::Upgrade {
+            verb: Some(crate::args::Upgrade::Finish { dry_run: false }),
+        } => (
             "/v1/upgrade".to_owned(),
             json!({ "finished": true }),
             "the upgrade was already finished",

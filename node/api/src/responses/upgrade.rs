@@ -24,3 +24,49 @@ pub struct UpgradedNode {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub missing: String,
 }
+
+// The schema keeps its released name, so that a regenerated client keeps its types.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Upgrade")]
+pub struct UpgradeReport {
+    #[serde(flatten)]
+    pub upgrade: Upgrade,
+    /// The events whose behaviour changes when the upgrade is finished. Only a preview and the request that finishes
+    /// the upgrade list them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<AffectedEvent>,
+}
+
+impl UpgradeReport {
+    /// Takes another node's results for the events that are not examined yet. The events are sorted by ID.
+    pub fn complete_with(&mut self, other: UpgradeReport) {
+        for event in other.events {
+            if let Ok(at) = self
+                .events
+                .binary_search_by_key(&event.event_id, |it| it.event_id)
+                && !self.events[at].examined
+            {
+                self.events[at] = event;
+            }
+        }
+    }
+}
+
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AffectedEvent {
+    pub event_id: u64,
+    pub name: String,
+    /// False if the sale is frozen or no replica responded in time. `changes` then has every change that may apply.
+    pub examined: bool,
+    pub changes: Vec<BehaviourChange>,
+}
+
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub struct BehaviourChange {
+    /// The feature that causes the change, such as `SalesGuard`.
+    pub feature: String,
+    pub description: String,
+}

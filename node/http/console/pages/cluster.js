@@ -8,6 +8,15 @@ import { repeat } from "../live.js";
 import { table } from "../table.js";
 import { number, t, word } from "../text.js";
 
+/** Lists the events whose behaviour changes when the upgrade is finished. */
+async function affectedEvents() {
+  /** @type {{ events?: { name: string, examined: boolean, changes: { description: string }[] }[] }} */
+  const { events = [] } = await get("/v1/upgrade/preview");
+  return events.length > 0 && h("div", {}, h("p", {}, t("upgrade.events")), events.map(({ name, examined, changes }) =>
+    h("details", {}, h("summary", {}, name), !examined && quiet(t("upgrade.unexamined")),
+      h("ul", { lang: "en" }, changes.map((change) => h("li", {}, change.description))))));
+}
+
 /** @param {Page} page */
 export async function open({ signal, may }) {
   const [nodesPart, groupsPart, upgradePart] = [h("div", { class: "live" }), h("div", { class: "live" }), h("div")];
@@ -50,8 +59,9 @@ export async function open({ signal, may }) {
       [t("node"), t("node.address"), t("column.state"), `#${t("groups")}`, `#${t("node.leads")}`, `#${t("node.level")}`, ""], nodes.map((node) => nodeRow(node, silent_nodes.includes(node.node_id)))));
     refill(groupsPart, groups, () => table(t("groups"), [t("group"), t("member.leader"), `#${t("group.term")}`, `#${t("page.catalogue")}`, t("group.replicas"), ""], groups.map(groupRow)));
     const isUnfinished = nodes.some((node) => (node.knows_log_level ?? 0) > log_level);
-    const finish = () => ask(t("upgrade.finish"), quiet(t("upgrade.hint")), (_, key) => send("POST", "/v1/upgrade/finish", undefined, key).then(done), submit(t("upgrade.finish"), "danger"));
-    refill(upgradePart, isUnfinished, () => isUnfinished && card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(button(t("upgrade.finish"), finish))));
+    const finish = async () => ask(t("upgrade.finish"), [quiet(t("upgrade.hint")), await affectedEvents()],
+      (_, key) => send("POST", "/v1/upgrade/finish", undefined, key).then(done), submit(t("upgrade.finish"), "danger"));
+    refill(upgradePart, isUnfinished, () => isUnfinished && card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))));
   }
   await repeat(signal, 2000, look);
   return [upgradePart, panel({ title: t("nodes"), icon: "server" }, nodesPart), panel({ title: t("groups"), icon: "copy" }, groupsPart)];

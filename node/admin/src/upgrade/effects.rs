@@ -1,0 +1,149 @@
+//! Says for each feature which existing events behave differently once it is active.
+
+use cluster::map::{SaleEntry, SaleState};
+use domain::policy::TransferPolicy;
+use domain::rejection::Phase;
+use domain::venue::{Attributes, SeatPlan, SectionPlan};
+use domain::{Feature, Sale};
+use onsale_api::responses::BehaviourChange;
+
+type Affects = fn(&Sale, &SaleEntry) -> bool;
+
+/// A description, and the events to which it applies.
+type Effect = (&'static str, Affects);
+
+/// Returns what changes for an event when the log level rises from `level`. Without an event, returns all that may.
+pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourChange> {
+    let mut changes = Vec::new();
+    for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(level)) {
+        for (description, affects) in effects(feature).unwrap_or_default() {
+            if event.is_none_or(|(sale, entry)| affects(sale, entry)) {
+                changes.push(BehaviourChange {
+                    feature: format!("{feature:?}"),
+                    description: description.into(),
+                });
+            }
+        }
+    }
+    changes
+}
+
+/// Returns `None` for a feature that is missing here, which fails this module's test.
+#[rustfmt::skip] // A table.
+fn effects(feature: Feature) -> Option<Vec<Effect>> {
+    use Feature::*;
+    let when = |affects: Affects| vec![(feature.description(), affects)];
+    Some(match feature {
+        // Formats and operations, which no buyer or partner notices.
+        SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
+        | LoadShedding | Team | AbridgedPriceLists | LedgerDigest => vec![],
+        // Additions, which do nothing until somebody uses them.
+        Listings | EventEditing | Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | BlockPurposes
+        | PairedPhones | Branding | Series | Imports | LeavingTestMode | ExtendedPolicies | PromoCodeUses
+        | FreeCheckout | SlowPayments | GoodwillRefunds | QuotedDeals | OrderHistory | OrderDetails | ContactDetails
+        | EmailChanges => vec![],
+        // Existing events and price lists keep their behaviour.
+        PlanDrawings | CorrectedPrices | DefaultEmails | OpenEndedEvents => vec![],
+
+        Schedules => vec![
+            ("Unlike a new event, it does not end a day after its start. Its sale, returns and resale continue until \
+              you set `ends_at`.",
+             |sale, entry| entry.state == SaleState::Opened && lacks_end(sale, entry)),
+            ("The sale is closed, so the event ends a day after its start, and so do returns without refund tiers. \
+              Set `ends_at` if it lasts longer.",
+             |sale, entry| entry.state == SaleState::Closed && lacks_end(sale, entry)),
+            ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
+        ],
+        SalesGuard => vec![
+            ("Some tickets can no longer be sold, because no entry rule admits them. Add them to the policy.",
+             |sale, _| sells(sale) && !sale.tickets_without_entry().is_empty()),
+            ("A ticket can no longer be sold once its time slot or entry rule has ended.",
+             |sale, _| sells(sale) && sale.policy().entry.ways.iter().any(|rule| rule.until_ms > 0)),
+            ("Resale needs an open sale.", |sale, _| resells(sale)),
+        ],
+        MisdatedEntryStopsSales => when(|sale, entry| sells(sale) && is_misdated(sale, entry)),
+        BuyersPerPartner | OldKeysStayUsable | NoSuchSeats | LatestHoldEnding | HouseBoxOffice =>
+            when(|sale, _| sells(sale)),
+        NearbySplits => when(|sale, _| sells(sale) && has_seat(sale, |_| true)),
+        CompanionSeats =>
+            when(|sale, _| sells(sale) && has_seat(sale, |seat| seat.attributes.contains(Attributes::ACCESSIBLE))),
+        HouseSeats => when(|sale, _| sells(sale) && !sale.purposes().is_empty()),
+        PassFaults | RejoiningQueue | DefaultReminders => when(|sale, _| sells(sale) && sale.room().is_some()),
+        OrderScope => when(|sale, _| !sale.policy().sellers.is_empty()),
+        AnySpelling | QuotesFindSections | AllInPrices | VoucherSales | LeaseLimits =>
+            when(|sale, _| sells(sale) && sale.price_list().is_some()),
+        ChargeableAmounts => when(|sale, _| sale.price_step(None) > 1),
+        LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement =>
+            when(|sale, _| sale.payment_places() > 0),
+        SeasonDisputes =>
+            when(|sale, _| sale.payment_places() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
+        Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms =>
+            when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
+        UnsoldLeaseTickets => when(|sale, _| !sale.desk().leases.is_empty()),
+        ResaleLimits | ResalePremiums => when(|sale, _| resells(sale)),
+        StoredInvoices | TicketNotifications => when(|sale, _| notifies(sale)),
+        RetryLists => vec![
+            ("An email or SMS that failed is retried without delaying other orders.", |sale, _| notifies(sale)),
+        ],
+        OffStepAmounts =>
+            when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
+        _ => return None,
+    })
+}
+
+fn sells(sale: &Sale) -> bool {
+    sale.phase() != Phase::Closed
+}
+
+fn is_in_use(sale: &Sale) -> bool {
+    sells(sale) || sale.orders_placed() > 0
+}
+
+fn resells(sale: &Sale) -> bool {
+    matches!(
+        sale.policy().handover,
+        TransferPolicy::FaceValue | TransferPolicy::Free
+    )
+}
+
+fn notifies(sale: &Sale) -> bool {
+    !sale.policy().destinations.is_empty()
+}
+
+fn has_seat(sale: &Sale, is_meant: fn(&SeatPlan) -> bool) -> bool {
+    sale.venue().sections.iter().any(|section| match section {
+        SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).any(is_meant),
+        SectionPlan::General { .. } => false,
+    })
+}
+
+/// Returns when the last entry rule ends, if all have an end.
+fn entry_ends_ms(sale: &Sale) -> Option<u64> {
+    domain::schedule::Schedule::default().sale_closes_ms(sale.policy())
+}
+
+fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {
+    entry.starts_at_ms > 0 && entry_ends_ms(sale).is_none()
+}
+
+/// Predicts `Sale::entry_misses_event`, which needs the new log level and the start from the map.
+fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
+    let day_before_ms = u64::try_from(entry.starts_at_ms - 86_400_000).unwrap_or(0);
+    sale.policy().inventory.slots.is_empty()
+        && entry_ends_ms(sale).is_some_and(|ends_ms| ends_ms < day_before_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_feature_says_which_events_it_affects() {
+        for &feature in Feature::ALL {
+            assert!(
+                effects(feature).is_some(),
+                "add {feature:?} to `effects`, so that `upgrade finish` can name its events"
+            );
+        }
+    }
+}
