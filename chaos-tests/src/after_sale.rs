@@ -2,7 +2,7 @@
 //!
 //! Even seeds sell at plain prices, and every refund is worked out here to the cent. Odd seeds sell with discounts, and only
 //! the sums have to agree. A second replica is restored from snapshots all the time, as after a change of leader.
-//! Every fifth seed begins at log level 2 and is upgraded halfway.
+//! Two seeds in five begin at log level 2 or 3, and are upgraded halfway.
 
 mod deeds;
 mod provider;
@@ -20,7 +20,7 @@ use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use domain::outcome::Outcome;
 use domain::price::List;
 use domain::rules::SaleRules;
-use domain::{PriceList, Sale, Ticket, invariants};
+use domain::{Feature, PriceList, Sale, Ticket, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::fuzz::samples::{self, START_MS};
@@ -70,8 +70,8 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, String> {
     let mut house = House::open(seed)?;
     for step in 0..steps {
         if step == steps / 2 {
-            house.sale.raise_level(3);
-            house.replica.raise_level(3);
+            house.sale.raise_level(Feature::HIGHEST_LEVEL);
+            house.replica.raise_level(Feature::HIGHEST_LEVEL);
         }
         house.now_ms += house.draw.random_range(0..10_000);
         house.step();
@@ -110,7 +110,11 @@ impl House {
     fn open(seed: u64) -> Result<House, String> {
         let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
             .map_err(|fault| fault.to_string())?;
-        sale.raise_level(if seed % 5 == 4 { 2 } else { 3 });
+        sale.raise_level(match seed % 5 {
+            4 => Feature::Prices.level(),
+            3 => Feature::Reversals.level(),
+            _ => Feature::HIGHEST_LEVEL,
+        });
         let mut house = House {
             replica: sale.clone(),
             sale,
@@ -156,6 +160,11 @@ impl House {
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         let other = self.replica.apply(self.now_ms, &request, &mut Vec::new());
         self.expect("the restored replica's outcome", &other, &outcome);
+        self.expect(
+            "the restored replica's digest",
+            self.replica.digest(),
+            self.sale.digest(),
+        );
         let is_done = matches!(outcome, Outcome::Done(_));
         *self
             .report

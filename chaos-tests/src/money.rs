@@ -16,7 +16,7 @@ use domain::command::{
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use domain::outcome::Outcome;
 use domain::price::Word;
-use domain::{ChargeDisposition, Money, Payment, Sale, Stage, invariants};
+use domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use self::provider::{Entry, Taken};
@@ -84,7 +84,7 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, Wrong> {
         over: BTreeSet::new(),
         report: Report::default(),
     };
-    till.sale.raise_level(3);
+    till.sale.raise_level(Feature::HIGHEST_LEVEL);
     till.ask(Command::SetPrices(prices::list(2, 2)));
     till.ask(Command::OpenSale);
     if !seed.is_multiple_of(4) {

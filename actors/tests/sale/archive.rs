@@ -9,10 +9,11 @@ use actors::codec::answer::Answer;
 use actors::faults::Faults;
 use actors::{Config, SaleHandle};
 use bytes::Bytes;
-use domain::Sale;
+use cluster::level::{FIRST, HIGHEST};
 use domain::command::Command;
 use domain::ids::{OrderId, SaleId};
 use domain::rules::SaleRules;
+use domain::{Feature, Sale};
 
 use crate::solo::{NOW_MS, Solo, confirm, hold_one};
 
@@ -107,7 +108,7 @@ async fn only_what_is_closed_or_over_and_idle_rests() {
 
 #[tokio::test(start_paused = true)]
 async fn snapshots_digests_and_figures_are_the_same_and_load_nothing() {
-    for level in [1, 2] {
+    for level in FIRST..=HIGHEST {
         let (solo, _shelf) = node().await;
         solo.sales.follow_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
@@ -133,6 +134,40 @@ async fn snapshots_digests_and_figures_are_the_same_and_load_nothing() {
         assert_eq!(outside(&restarted).await, before.0);
         let sale = restarted.sales.get(SaleId(1)).unwrap();
         assert_eq!(sale.layout().await.unwrap(), "layout");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_replicas() {
+    let (solo, _shelf) = node().await;
+    let raise = async |level| {
+        solo.sales.follow_level(level);
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    };
+    raise(Feature::LedgerDigest.level() - 1).await;
+    let sale = solo.open_sale(1, 2, &SaleRules::default()).await;
+    solo.sell_at_a_price(&sale, 1).await;
+    solo.ask(&sale, Command::CloseSale).await;
+    solo.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(rounds(&solo, 0).await, 1.0);
+    let cut = async || (Some(outside(&solo).await.0), solo.group.log().len());
+    let before = cut().await;
+    raise(HIGHEST).await;
+    let after = cut().await;
+    solo.ask(&sale, Command::CancelOrder { order: OrderId(1) })
+        .await;
+    assert_eq!(sale.read(|sale| sale.books().postings_len()).await, Ok(2));
+
+    for (snapshot, applied) in [(None, 0), before, after] {
+        let (replica, _shelf) = node().await;
+        if let Some(snapshot) = snapshot {
+            replica.machine.restore(snapshot).await.unwrap();
+        }
+        let entries = solo.group.log()[applied..].to_vec();
+        for entry in entries {
+            replica.machine.deliver(entry).await.unwrap();
+        }
+        assert_eq!(outside(&replica).await.1, outside(&solo).await.1);
     }
 }
 

@@ -13,6 +13,7 @@ use actors::sale::{ReadFailure, WatchFailure};
 use cluster::map::{MapRejection, MoveStage};
 use cluster::node::MapFailure;
 use domain::command::Command;
+use domain::ids::HoldId;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::move_step::Step;
 use proto::log::v1::{FenceSale, MoveStep, RemoveSale};
@@ -55,6 +56,20 @@ async fn a_sale_goes_there_and_back_with_its_keys_and_its_watchers() {
             assert_eq!(counts.held as usize, stage.held.lock().unwrap().len());
         }
     }
+}
+
+/// A move succeeds only if the copy, which applies the holds placed meanwhile, reaches the source's digest.
+#[tokio::test(start_paused = true)]
+async fn sale_with_postings_keeps_its_digest_in_a_move() {
+    let stage = Stage::selling(false).await;
+    let (solo, sale) = (&stage.groups[0], stage.placed().unwrap());
+    solo.ask(&sale, Command::ReleaseHold { hold: HoldId(1) })
+        .await;
+    solo.sell_at_a_price(&sale, 900).await;
+    let movers = stage.movers();
+    movers[0].move_sale(SALE, 2).await.expect("moves");
+    let moved = stage.settled().await;
+    assert_eq!(moved.read(|sale| sale.books().postings_len()).await, Ok(1));
 }
 
 /// Every crash is such a cut, and so is a restore from backups that end at different times.

@@ -246,6 +246,22 @@ impl Solo {
         self.sales.get(id).expect("is here")
     }
 
+    /// Sells a ticket at a price, which makes a posting.
+    pub async fn sell_at_a_price(&self, sale: &SaleHandle, hold: u128) {
+        let prices = domain::PriceList {
+            list: domain::price::List::plain(&[1_000; 4]),
+            source: String::new(),
+        };
+        for command in [
+            Command::SetPrices(prices.into()),
+            hold_one(hold),
+            confirm(hold),
+        ] {
+            let answer = self.ask(sale, command).await;
+            assert!(matches!(answer, Answer::Done { .. }), "{answer:?}");
+        }
+    }
+
     pub fn key(&self) -> IdempotencyKey {
         let number = self.next_id.fetch_add(1, Ordering::SeqCst);
         IdempotencyKey(u128::from(self.clock.now_ms()) << 80 | 7 << 76 | u128::from(number))

@@ -19,7 +19,7 @@ use domain::price::List;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::season::StepReply;
-use domain::{PriceList, Sale};
+use domain::{Feature, PriceList, Sale};
 use onsale_api::time_zone::Zone;
 use onsale_engine::privacy::Master;
 use proto::channel::v1::SeatMap;
@@ -142,7 +142,7 @@ impl Theatre {
                 )
                 .unwrap(),
             );
-            state.sales[event].raise_level(3);
+            state.sales[event].raise_level(Feature::HIGHEST_LEVEL);
             state
                 .apply(event, Command::SetPrices(Arc::clone(&prices)))
                 .unwrap();

@@ -1,12 +1,12 @@
 //! Best available is optimal: against every possible window, and every possible set of seats.
 
-use domain::Sale;
 use domain::command::CategoryChoice;
 use domain::ids::SeatRef;
 use domain::outcome::Outcome;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use domain::{Feature, Sale};
 use proptest::prelude::*;
 
 use crate::model::draw::{Draw, long_row, row};
@@ -210,7 +210,7 @@ fn splits_least(seed: u64, level: u32) {
                 }
             }
             let fewest = fewest_pieces(&sections, u32::from(n)).expect("seats suffice");
-            if level > 1 && got.len() == fewest + 1 {
+            if Feature::NearbySplits.is_active_at(level) && got.len() == fewest + 1 {
                 // They would have sat far apart.
                 assert!(!lengths.contains(&1), "seed {seed}: {lengths:?}");
                 return;
@@ -220,7 +220,11 @@ fn splits_least(seed: u64, level: u32) {
             assert_eq!(got.len(), sizes.len(), "seed {seed}");
             if let Some(section) = section {
                 // From level 2 on in any that has room for the same pieces.
-                let wanted = if level == 1 { section } else { got[0].0 };
+                let wanted = if Feature::NearbySplits.is_active_at(level) {
+                    got[0].0
+                } else {
+                    section
+                };
                 let fits_one = got.iter().all(|(number, _)| *number == wanted);
                 assert!(
                     fits_one || sizes.len() == 1,

@@ -1,7 +1,6 @@
 //! What a room means for its sale: it opens it, nobody holds seats who was not let in, and a pass is
 //! spent and comes back with the seats.
 
-use domain::Sale;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use domain::invariants;
@@ -12,6 +11,7 @@ use domain::venue::{SectionPlan, Venue};
 use domain::waiting_room::pace::Ceilings;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, Turn};
+use domain::{Feature, Sale};
 
 const LOBBY_MS: u64 = 1_000_000;
 const OPEN_MS: u64 = 1_600_000;
@@ -465,7 +465,7 @@ fn after_the_sell_out_seats_that_come_back_go_to_the_first_party_they_are_enough
 #[test]
 fn changed_hold_needs_the_pass_only_for_additional_tickets() {
     let mut evening = Evening::with_room();
-    evening.sale.raise_level(3);
+    evening.sale.raise_level(Feature::HIGHEST_LEVEL);
     evening.now_ms = OPEN_MS;
     evening.join(1).unwrap();
     evening.let_in(1);

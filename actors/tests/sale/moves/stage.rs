@@ -10,6 +10,7 @@ use actors::moves::{ClusterAccess, Mover};
 use actors::{Config, SaleHandle};
 use async_trait::async_trait;
 use bytes::Bytes;
+use cluster::level;
 use cluster::map::{Map, Placement, SaleEntry, SaleState, Stay};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
@@ -75,7 +76,10 @@ impl Stage {
 
     pub async fn selling_by(is_one_node: bool, rules: &SaleRules) -> Arc<Stage> {
         let stage = Stage::empty(is_one_node, Arc::new(first_map())).await;
-        stage.groups.iter().for_each(|it| it.sales.follow_level(2));
+        stage
+            .groups
+            .iter()
+            .for_each(|it| it.sales.follow_level(level::HIGHEST));
         sleep(Duration::from_secs(1)).await;
         stage.groups[0].open_sale(SALE.0, 10, rules).await;
         assert!(stage.buy().await);
@@ -256,7 +260,7 @@ fn config() -> Config {
 
 fn first_map() -> Map {
     let mut map = Map::default();
-    let raise = Change::RaiseLevel(cluster::level::write(2).expect("is written"));
+    let raise = Change::RaiseLevel(level::write(level::HIGHEST).expect("is written"));
     map.apply(&raise).expect("is raised");
     let placement = Placement {
         replicas: vec![1],

@@ -9,7 +9,7 @@ use domain::order::OrderState::{Cancelled, Paid};
 use domain::price::Word;
 use domain::rejection::Rejection;
 use domain::sale::Due;
-use domain::{ChargeName, Dispute, DisputeStage, Money, Sale};
+use domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
 use proto::channel::v1::PaymentState;
 
 use super::league::{Crash, EVENTS, HOLD, League, Meddle, ORDER, PARTNER, TTL_MS, buy, payment};
@@ -270,7 +270,7 @@ fn outside(amount: i64) -> Service {
 #[test]
 fn full_outside_refund_ends_every_part_as_a_refund() {
     for crashes in (0..COMMANDS).flat_map(crashes_at) {
-        let mut league = paid_at_level_3();
+        let mut league = paid_at_newest_level();
         league.plan(&crashes);
         league.must(0, outside(TOTAL));
         assert_eq!(league.refunds(), [0; 0]);
@@ -282,7 +282,7 @@ fn full_outside_refund_ends_every_part_as_a_refund() {
 #[test]
 fn partial_outside_refunds_come_off_a_later_cancellation() {
     for amount in [500, 2_500] {
-        let mut league = paid_at_level_3();
+        let mut league = paid_at_newest_level();
         league.must(0, outside(100));
         league.must(0, outside(amount));
         league.finish();
@@ -345,16 +345,19 @@ fn a_trial_that_begins_again_refunds_its_part_and_in_the_first_event_all() {
     assert_eq!(league.orders(), [None, Some(Cancelled), Some(Cancelled)]);
 }
 
-fn paid_at_level_3() -> League {
+fn paid_at_newest_level() -> League {
     let mut league = paid();
-    league.sales.iter_mut().for_each(|sale| sale.raise_level(3));
+    league
+        .sales
+        .iter_mut()
+        .for_each(|sale| sale.raise_level(Feature::HIGHEST_LEVEL));
     league
 }
 
 #[test]
 fn goodwill_for_a_part_is_refunded_by_the_first_event() {
     for event in 0..2 {
-        let (mut league, order) = (paid_at_level_3(), ORDER);
+        let (mut league, order) = (paid_at_newest_level(), ORDER);
         league.must(
             event,
             Service::VoidTickets {
@@ -378,7 +381,7 @@ fn goodwill_for_a_part_is_refunded_by_the_first_event() {
 #[test]
 fn a_lost_dispute_reverses_voided_parts_and_is_no_refund() {
     for event in 0..2 {
-        let (mut league, order) = (paid_at_level_3(), ORDER);
+        let (mut league, order) = (paid_at_newest_level(), ORDER);
         league.must(
             event,
             Service::VoidTickets {
@@ -403,7 +406,7 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
     };
     for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
-            let mut league = paid_at_level_3();
+            let mut league = paid_at_newest_level();
             league.must(0, goodwill(100));
             assert_eq!(league.refunds(), [100]);
             league.plan(&crashes);

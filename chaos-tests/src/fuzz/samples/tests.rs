@@ -58,7 +58,8 @@ fn served() -> Sale {
         },
     ];
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
-    commands.retain(|command| command.level() <= 2);
+    let level = domain::Feature::Prices.level();
+    commands.retain(|command| command.level() <= level);
     commands.splice(1..1, purchase);
     let joins = (commands.iter()).position(|command| command.kind() == CommandKind::JoinGroup);
     let joins = joins.expect("has a sample");
@@ -69,7 +70,7 @@ fn served() -> Sale {
     };
     commands.splice(joins..joins, [place(37, None), confirm]);
     let mut sale = sale();
-    sale.raise_level(2);
+    sale.raise_level(level);
     for (hash, command) in (1..).zip(commands) {
         let request = Request {
             partner: PartnerId(1),
