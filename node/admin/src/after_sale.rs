@@ -52,8 +52,7 @@ impl Admin {
         replica: &SaleHandle,
         look: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        replica
-            .read_now(look)
+        crate::erased::read_now(replica, look)
             .await
             .map_err(|failure| self.read_failed(failure))
     }

@@ -26,7 +26,7 @@ use crate::payment_list::ROWS_MAX;
 pub async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = crate::erased::spawn_blocking(work).await;
     done.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))
 }
 

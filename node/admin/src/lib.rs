@@ -15,6 +15,7 @@ mod checkout;
 mod commands;
 mod describe;
 mod documents;
+mod erased;
 mod events;
 mod feature_flags;
 mod forecast;

@@ -39,7 +39,7 @@ impl Admin {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
         let turn = self.parsing.lock(organiser.to_owned()).await;
-        let parsed = tokio::task::spawn_blocking(move || {
+        let parsed = crate::erased::spawn_blocking(move || {
             // The work continues if the request times out.
             let _turn = turn;
             work()

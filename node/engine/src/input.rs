@@ -225,7 +225,11 @@ pub fn take<M: ToRecord + ?Sized>(
 
 /// Returns a request's record with the possible keys of its voucher, or `None` if the leader has nothing to choose.
 pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8], level: u32) -> Option<Vec<u8>> {
-    let keys = onsale_api::voucher::keys(request.voucher()?);
+    with_keys_of(request.voucher()?, record, level)
+}
+
+fn with_keys_of(voucher: &str, record: &[u8], level: u32) -> Option<Vec<u8>> {
+    let keys = onsale_api::voucher::keys(voucher);
     if keys.len() == 1 || !Feature::AnySpelling.is_active_at(level) {
         return None;
     }

@@ -1,0 +1,42 @@
+//! Hides the types of closures and their results from tasks and channels, which would otherwise be compiled again for
+//! each of a hundred callers.
+
+use std::any::Any;
+
+use actors::SaleHandle;
+use actors::sale::ReadFailure;
+use domain::Sale;
+use futures::future::BoxFuture;
+use tokio::task::{JoinError, JoinHandle};
+
+type Value = Box<dyn Any + Send>;
+type Read = Box<dyn FnOnce(&Sale, u64) -> Value + Send>;
+
+/// Runs `work` on a blocking thread.
+pub(crate) async fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, JoinError> {
+    let work = Box::new(move || Box::new(work()) as Value);
+    spawn_boxed(work).await.map(downcast)
+}
+
+/// Works like `SaleHandle::read_now`.
+pub(crate) async fn read_now<T: Send + 'static>(
+    replica: &SaleHandle,
+    read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
+) -> Result<T, ReadFailure> {
+    let read: Read = Box::new(move |sale, now_ms| Box::new(read(sale, now_ms)));
+    read_boxed(replica, read).await.map(downcast)
+}
+
+fn spawn_boxed(work: Box<dyn FnOnce() -> Value + Send>) -> JoinHandle<Value> {
+    tokio::task::spawn_blocking(work)
+}
+
+fn read_boxed(replica: &SaleHandle, read: Read) -> BoxFuture<'_, Result<Value, ReadFailure>> {
+    Box::pin(replica.read_now(read))
+}
+
+fn downcast<T: 'static>(value: Value) -> T {
+    *value.downcast().expect("it was boxed as a T")
+}
