@@ -76,7 +76,17 @@ fn sum_of(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -> mon
 
 #[test]
 fn every_payment_buys_or_goes_back_or_is_listed() {
-    let report = sum_of(2_000, |seed| money::run(seed, 400));
+    check_payments(500);
+}
+
+#[test]
+#[ignore = "slow: 2,000 seeds"]
+fn every_payment_buys_or_goes_back_or_is_listed_on_more_seeds() {
+    check_payments(2_000);
+}
+
+fn check_payments(seeds: u64) {
+    let report = sum_of(seeds, |seed| money::run(seed, 400));
     for case in [
         "paid",
         "paid late",
@@ -84,7 +94,7 @@ fn every_payment_buys_or_goes_back_or_is_listed() {
         "unmatched",
         "refund failed later",
     ] {
-        assert!(report[case] > 1_000, "{case}");
+        assert!(report[case] > seeds / 2, "{case}");
     }
     for case in [
         "partial outside refund",
@@ -103,7 +113,7 @@ fn every_payment_buys_or_goes_back_or_is_listed() {
         "money after the end",
         "rate limit",
     ] {
-        assert!(report[case] > 100, "{case}");
+        assert!(report[case] > seeds / 20, "{case}");
     }
 }
 
@@ -156,7 +166,17 @@ fn a_failure_shrinks_to_what_it_needs() {
 
 #[test]
 fn gates_returns_and_books_agree_with_a_naive_list() {
-    let report = sum_of(400, |seed| chaos_tests::after_sale::run(seed, 300));
+    check_after_sale(160);
+}
+
+#[test]
+#[ignore = "slow: 400 seeds"]
+fn gates_returns_and_books_agree_with_a_naive_list_on_more_seeds() {
+    check_after_sale(400);
+}
+
+fn check_after_sale(seeds: u64) {
+    let report = sum_of(seeds, |seed| chaos_tests::after_sale::run(seed, 300));
     for case in [
         "record_outside_refund",
         "reversal",
@@ -167,7 +187,7 @@ fn gates_returns_and_books_agree_with_a_naive_list() {
         assert!(report.contains_key(case), "{case}");
     }
     assert!(
-        report.len() >= 20 && report.values().all(|done| *done >= 100),
+        report.len() >= 20 && report.values().all(|done| *done >= seeds / 4),
         "{report:?}"
     );
 }
