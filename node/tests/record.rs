@@ -3,68 +3,69 @@
 // Without a test harness, the helpers of the tests in here are unused.
 #[allow(dead_code, unused_imports)]
 pub mod released;
+#[allow(dead_code)]
+mod smtp;
+
+mod record {
+    pub mod crash;
+    pub mod data;
+}
 
 use std::collections::BTreeSet;
-use std::net::TcpListener;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::CommandFactory as _;
 use onsale::config::Config;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tools::local::{Local, Profile, Settings};
 
+use record::{crash, data};
 use released::ask::Caller;
-use released::player::{Answered, Player, Step};
-use released::release::{F52B6D6E, Release};
-use released::services::Services;
-use released::{command_lines, configs, evening, folders, metrics, pack, shape};
+use released::opened::Opened;
+use released::player::Player;
+use released::release::{D47903F1, Release};
+use released::step::{Answered, Step};
+use released::{command_lines, configs, folders, metrics, shape, unfinished};
 
 /// The release that is recorded.
-const RELEASE: Release = F52B6D6E;
-/// Neither the kernel nor a local cluster of another test takes ports from here by itself. Each release has a hundred.
-const FIRST_PORT: u16 = 32_101;
-const PORTS_EACH: u16 = 20;
-const SALE_GROUPS: u32 = 2;
+const RELEASE: Release = D47903F1;
 /// The calls are played several times, to see which parts of the answers vary.
 const ROUNDS: usize = 3;
 
-/// What is read of each event in `history.jsonl`.
-const EVENT_READS: [&str; 12] = [
-    "books",
-    "books/postings",
-    "blocked",
-    "gate/entries",
-    "gate/kit",
-    "leases",
-    "listing",
-    "payments",
-    "policy",
-    "prices",
-    "privacy",
-    "returns",
-];
-const CHANGED_BY_READING: [&str; 3] = ["made_at", "made_at_ms", "readings"];
-/// What a partner reads of each of its orders.
-const ORDER_READS: [&str; 5] = [
-    "SeasonService/GetSeason",
-    "SalesService/GetOrder",
-    "TicketsService/GetTickets",
-    "AfterSaleService/GetCase",
-    "PaymentsService/GetPayment",
+/// Arguments select parts by name. The default is all of them.
+const PARTS: [(&str, fn()); 6] = [
+    ("interfaces", record_interfaces),
+    ("calls", record_calls),
+    ("history", data::record_history),
+    ("links", record_links),
+    ("unfinished", data::record_unfinished),
+    ("outcomes", record_outcomes),
 ];
 
 fn main() {
-    let is_recorded = RELEASE.path("backup.json").exists();
+    let selected = Vec::from_iter(std::env::args().skip(1));
+    let mut committed = Command::new("git");
+    committed
+        .args(["ls-files", "--error-unmatch"])
+        .arg(RELEASE.path("backup.json"));
     assert!(
-        !is_recorded,
-        "{RELEASE} is already recorded: set RELEASE to the new release, or delete its backup.json"
+        !committed.output().expect("git starts").status.success(),
+        "{RELEASE} is already recorded: set RELEASE to the new release"
     );
-    record_interfaces();
-    record_calls();
-    record_data();
+    let names = PARTS.map(|(name, _)| name);
+    assert!(
+        selected.iter().all(|name| names.contains(&name.as_str())),
+        "the parts are {names:?}"
+    );
+    for (name, record) in PARTS {
+        if selected.is_empty() || selected.iter().any(|one| one == name) {
+            record();
+        }
+    }
 }
 
 fn program() -> PathBuf {
@@ -107,35 +108,14 @@ fn record_interfaces() {
 
 /// Fills in the answers of `calls.jsonl`, and writes `metrics.txt`.
 fn record_calls() {
-    let mut steps: Vec<Step> = RELEASE.lines("calls.jsonl");
-    check_coverage(&steps);
+    check_coverage(&RELEASE.lines("calls.jsonl"));
     let mut rounds_metrics = Vec::new();
     for round in 0..ROUNDS {
         let mut player = Player::start(RELEASE, &program());
-        for step in &mut steps {
-            let Some(mut answer) = player.play(step) else {
-                continue;
-            };
-            if round == 0 && !answer.is_success() {
-                eprintln!("refused: {}: {}", step.name(), answer.body);
-            }
-            for field in &step.varies {
-                folders::forget(&mut answer.body, field);
-            }
-            let mut body = shape::of(&answer.body);
-            // A shape that was set to `any` in the file stays so.
-            let counts = |before: &&Answered| round > 0 || before.body == shape::ANY;
-            if let Some(before) = step.answer.as_ref().filter(counts) {
-                let heads = [before, &answer].map(|one| (one.status, &one.kind));
-                assert_eq!(heads[0], heads[1], "{}: {}", step.name(), answer.body);
-                body = shape::merge(&before.body, &body);
-            }
-            step.answer = Some(Answered { body, ..answer });
-        }
+        record_answers(&mut player, "calls.jsonl", round);
         let lines = metrics::write(&player.metrics());
         rounds_metrics.push(BTreeSet::from_iter(lines.lines().map(str::to_owned)));
     }
-    write_lines("calls.jsonl", &steps);
     let always = rounds_metrics.into_iter().reduce(|one, other| {
         for line in one.symmetric_difference(&other) {
             eprintln!("not recorded, because it is not always there: {line}");
@@ -147,6 +127,84 @@ fn record_calls() {
         "metrics.txt",
         String::from_iter(lines.map(|one| one + "\n")),
     );
+}
+
+fn record_links() {
+    for (round, (name, ..)) in data::HISTORIES.into_iter().enumerate() {
+        let mut opened = Opened::start_program(RELEASE, name, &program());
+        // The tests play it before and after the upgrade.
+        record_answers(&mut opened.player, "links.jsonl", round);
+        record_answers(&mut opened.player, "links.jsonl", round + 1);
+    }
+}
+
+fn record_outcomes() {
+    for round in 0..ROUNDS {
+        let record = |program: &Path, script| {
+            record_answers(
+                &mut unfinished::open(RELEASE, program).player,
+                script,
+                round,
+            );
+        };
+        record(&program(), "outcome.jsonl");
+        for (script, delay_s) in unfinished::TIMED_SCRIPTS {
+            let (_directory, later) =
+                unfinished::with_clock(&program(), unfinished::RECORDED_AT_S + delay_s);
+            record(&later, script);
+        }
+    }
+}
+
+/// Plays a script and writes the shapes of the answers into it. Rounds after the first widen them.
+fn record_answers(player: &mut Player, script: &str, round: usize) {
+    let mut steps = RELEASE.lines(script);
+    play_all(player, &mut steps, |step, mut answer| {
+        if round == 0 && !answer.is_success() {
+            eprintln!("refused: {}: {}", step.name(), answer.body);
+        }
+        for field in &step.varies {
+            folders::forget(&mut answer.body, field);
+        }
+        let mut body = shape::of(&answer.body);
+        // A shape that was set to `any` in the file stays so.
+        let counts = |before: &&Answered| round > 0 || before.body == shape::ANY;
+        if let Some(before) = step.answer.as_ref().filter(counts) {
+            let heads = [before, &answer].map(|one| (one.status, &one.kind));
+            assert_eq!(heads[0], heads[1], "{}: {}", step.name(), answer.body);
+            body = shape::merge(&before.body, &body);
+        }
+        step.answer = Some(Answered { body, ..answer });
+    });
+    write_lines(script, &steps);
+}
+
+/// Passes each step's answer to `inspect`. Fails only at the end, so that one run reports every failing step.
+fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step, Answered)) {
+    let mut failed = Vec::new();
+    for step in steps {
+        let played = catch_unwind(AssertUnwindSafe(|| {
+            if !step.crash_at.is_empty() {
+                crash::interrupt(player, step);
+            } else if let Some(answer) = player.play(step) {
+                for part in step.keep.values() {
+                    assert!(
+                        answer.part(part).is_some(),
+                        "{} lacks {part}: {}",
+                        step.name(),
+                        answer.body
+                    );
+                }
+                inspect(step, answer);
+            }
+        }));
+        if played.is_err() {
+            failed.push(step.name());
+            // Later steps may depend on this one, and would each wait in vain.
+            player.timeout = Duration::from_secs(2);
+        }
+    }
+    assert!(failed.is_empty(), "these steps failed: {failed:#?}");
 }
 
 /// Checks that the steps call every operation of the OpenAPI document and every verb of `onsale ctl`.
@@ -179,149 +237,6 @@ fn check_coverage(steps: &[Step]) {
     assert!(missing.is_empty(), "calls.jsonl lacks {missing:#?}");
 }
 
-fn record_data() {
-    record_nodes(0, "one-node", 1, false);
-    record_nodes(1, "one-node-snapshots", 1, true);
-    record_nodes(2, "three-nodes-snapshots", 3, true);
-}
-
-/// Plays `history.jsonl` and the evening, and packs the result. Nodes without snapshots are killed.
-fn record_nodes(number: u16, name: &str, nodes: u16, snapshots: bool) {
-    let directory = tempfile::tempdir().expect("a directory");
-    let directory = directory.path();
-    let first_port = FIRST_PORT + number * PORTS_EACH;
-    let files = configure(directory, directory, nodes, first_port);
-    let services = Services::start();
-    for file in &files {
-        let mut config = Config::read(file).expect("is valid");
-        services.configure(&mut config, &directory.join("backup"));
-        std::fs::write(file, toml::to_string(&config).expect("is TOML")).expect("can be written");
-    }
-    let local = Local::resume(program(), &files).expect("the released program starts");
-    let work = tempfile::tempdir().expect("a directory");
-    let mut player = Player::new(RELEASE, &program(), local, services, work);
-
-    for step in RELEASE.lines::<Step>("history.jsonl") {
-        if (snapshots || !step.causes_snapshots)
-            && let Some(answer) = player.play(&step)
-        {
-            let is_expected = answer.is_success() || step.until.contains_key("/reason");
-            assert!(is_expected, "{}: {}", step.name(), answer.body);
-        }
-    }
-    let events = Caller::new(&player.local.nodes()[0].http_address);
-    let events = events.read(player.local.operator_key(), "/v1/events");
-    let between = |local: &Local| {
-        if snapshots {
-            wait_for_archive(local);
-            take_snapshots(local);
-        }
-    };
-    let evening = evening::play(&player.local, RELEASE.json("plan.json"), between);
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let mut figures = runtime.block_on(evening);
-    figures["keys"]["agency"] = player.known["partner_key"].clone();
-    read_history(&player, &events, &mut figures);
-    wait_for_archive(&player.local);
-    // The backup is written every two seconds.
-    std::thread::sleep(Duration::from_secs(5));
-
-    for index in 0..files.len() {
-        if snapshots {
-            let ended = player.local.terminate(index, Duration::from_secs(30));
-            ended.expect("ends in good order");
-        } else {
-            player.local.kill(index);
-        }
-    }
-    // The root group, number 0, takes a snapshot when an upgrade is finished.
-    let is_snapshot = |file: &PathBuf| {
-        let name = file.to_string_lossy();
-        name.ends_with(".snap") && !name.contains("/g0000000000-")
-    };
-    assert_eq!(pack::entries(directory).iter().any(is_snapshot), snapshots);
-    // Their folders are beside the files wherever they are unpacked.
-    configure(directory, Path::new(""), nodes, first_port);
-    let pack_without = |left_out: &str, name: &str| {
-        let is_log =
-            |path: &Path| path.iter().count() == 1 && path.extension() == Some("log".as_ref());
-        let wanted = |path: &Path| !path.starts_with(left_out) && !is_log(path);
-        pack::pack(directory, wanted, &RELEASE.path(&format!("{name}.tar.zst")));
-    };
-    pack_without("backup", name);
-    write_compressed(&format!("{name}.json"), &figures);
-    if name == folders::BACKED_UP {
-        pack_without("node-1", "backup");
-        let counts = folders::verify_backup(RELEASE, &program(), directory);
-        assert_eq!(
-            counts[1], 0,
-            "the backup must be replayed from its first entry"
-        );
-        write_lines("backup.json", &[counts]);
-    }
-}
-
-/// Adds what operators and the partner can read of the events that `history.jsonl` has made.
-fn read_history(player: &Player, events: &Value, figures: &mut Value) {
-    let mut questions = Vec::new();
-    let orders = figures["answers"]["/v1/orders?page_size=1000"]["orders"].as_array();
-    let orders = orders.expect("is a list");
-    for event in events["events"].as_array().expect("is a list") {
-        let id = &event["event_id"];
-        // Reading the kit is logged, which would change the digest of an archived event.
-        let is_closed = figures["answers"][format!("/v1/events/{id}")]["phase"] == "closed";
-        let parts = EVENT_READS
-            .iter()
-            .filter(|part| !is_closed || **part != "gate/kit");
-        questions.extend(parts.map(|part| format!("/v1/events/{id}/{part}")));
-        for order in orders.iter().filter(|order| order["event_id"] == *id) {
-            let order_id = order["order_id"].as_str().expect("is text");
-            questions.push(format!("/v1/events/{id}/orders/{order_id}"));
-            let request = json!({"event_id": id, "order_id": order_id});
-            questions.extend(ORDER_READS.map(|rpc| format!("{rpc} {request}")));
-        }
-    }
-    for person in ["ada", "bob", "erased"] {
-        let person = json!({ "mail": format!("{person}@example.org") });
-        questions.push(format!("/v1/subjects/export {person}"));
-    }
-    let (local, partner) = (&player.local, &player.partner);
-    for question in questions {
-        let mut answer = folders::read(local, &local.nodes()[0], partner, figures, &question);
-        for field in CHANGED_BY_READING {
-            folders::forget(&mut answer, field);
-        }
-        // Not every event has a policy, and not every order has a payment.
-        if answer.get("detail").is_none() {
-            figures["answers"][question] = answer;
-        }
-    }
-}
-
-/// Waits until every node has moved a finished event from memory to a file.
-fn wait_for_archive(local: &Local) {
-    let until = Instant::now() + Duration::from_secs(180);
-    for node in local.nodes() {
-        let files = local.folder().join(format!("node-{}/resting", node.id));
-        while !files.read_dir().is_ok_and(|files| files.count() > 0) {
-            assert!(Instant::now() < until, "no event is archived");
-            std::thread::sleep(Duration::from_millis(100));
-        }
-    }
-}
-
-/// Of every group on every node.
-fn take_snapshots(local: &Local) {
-    for node in local.nodes() {
-        let caller = Caller::new(&node.http_address);
-        for group in 0..=SALE_GROUPS {
-            let path = format!("/v1/groups/{group}/snapshot");
-            let answer = caller.ask(local.operator_key(), "POST", &path, b"{}");
-            assert!(answer.status < 300, "{path}: {}", answer.json());
-        }
-    }
-}
-
 fn write(name: &str, content: impl AsRef<[u8]>) {
     std::fs::write(RELEASE.path(name), content).expect("can be written");
 }
@@ -329,45 +244,4 @@ fn write(name: &str, content: impl AsRef<[u8]>) {
 fn write_lines(name: &str, values: &[impl Serialize]) {
     let line = |value| serde_json::to_string(value).expect("is JSON") + "\n";
     write(name, String::from_iter(values.iter().map(line)));
-}
-
-fn write_compressed(name: &str, value: &Value) {
-    let text = serde_json::to_vec_pretty(value).expect("is JSON");
-    let packed = zstd::encode_all(&text[..], pack::LEVEL).expect("is compressed");
-    write(&format!("{name}.zst"), packed);
-}
-
-/// Writes the nodes' files, with keys that the release has. Small segments: a packed folder is some kilobytes.
-fn configure(folder: &Path, data: &Path, nodes: u16, first_port: u16) -> Vec<PathBuf> {
-    let addresses = |id: u16| {
-        let port = first_port + 3 * (id - 1);
-        format!(
-            "peer_address = \"127.0.0.1:{port}\"\npartner_address = \"127.0.0.1:{}\"\nhttp_address = \"127.0.0.1:{}\"\n",
-            port + 1,
-            port + 2
-        )
-    };
-    for port in first_port - 1..first_port + 3 * nodes {
-        TcpListener::bind(("127.0.0.1", port)).expect("the port is free");
-    }
-    let founders: String = match nodes {
-        1 => String::new(),
-        _ => (1..=nodes)
-            .map(|id| format!("\n[[cluster.founders]]\nid = {id}\n{}", addresses(id)))
-            .collect(),
-    };
-    let written = (1..=nodes).map(|id| {
-        let data = data.join(format!("node-{id}"));
-        let text = format!(
-            "[node]\nid = {id}\ndata_dir = {data:?}\n{}\n[cluster]\nsecret = \"recorded\"\nsale_groups = {SALE_GROUPS}\n{founders}\n\
-             [raft]\nheartbeat_ms = 200\nelection_min_ms = 1000\nelection_max_ms = 1500\nkeep_entries = 1\n\
-             entry_bytes_max = 524288\ndigest_entries = 1\n\n[sale]\nmove_keep_s = 1\nrest_after_s = 1\n\n\
-             [log]\nsegment_mib = 1\nsync_max_ms = 20000\n\n[http]\noperator_key = \"recorded-operator\"\n",
-            addresses(id)
-        );
-        let file = folder.join(format!("node-{id}.toml"));
-        std::fs::write(&file, text).expect("can be written");
-        file
-    });
-    written.collect()
 }

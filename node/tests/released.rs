@@ -2,12 +2,14 @@
 //! `released/README.md` describes what is recorded and how to record the next release.
 
 pub mod ask;
+pub mod browser;
 pub mod calls;
 pub mod command_lines;
 pub mod configs;
 pub mod evening;
 pub mod folders;
 pub mod metrics;
+pub mod opened;
 pub mod pack;
 pub mod player;
 pub mod release;
@@ -15,5 +17,7 @@ pub mod rpc;
 pub mod services;
 pub mod shape;
 pub mod shop;
+pub mod step;
+pub mod unfinished;
 
 pub const ONSALE: &str = env!("CARGO_BIN_EXE_onsale");

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use ureq::Agent;
-use ureq::http::{Request, Response};
+use ureq::http::{HeaderMap, Request, Response};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 pub const JSON: &str = "application/json";
@@ -21,6 +21,7 @@ pub struct Answer {
     pub status: u16,
     /// The content type without its parameters.
     pub kind: String,
+    pub headers: HeaderMap,
     /// Of a stream: its first message.
     pub body: Vec<u8>,
 }
@@ -44,7 +45,16 @@ impl Answer {
 
 impl Caller {
     pub fn new(address: &str) -> Caller {
+        Caller::following(address, 10)
+    }
+
+    pub fn without_redirects(address: &str) -> Caller {
+        Caller::following(address, 0)
+    }
+
+    fn following(address: &str, redirects_max: u32) -> Caller {
         let config = Agent::config_builder()
+            .max_redirects(redirects_max)
             .timeout_global(Some(PATIENCE))
             .http_status_as_error(false);
         Caller {
@@ -105,6 +115,7 @@ fn taken(mut answer: Response<ureq::Body>) -> Answer {
     Answer {
         status: answer.status().as_u16(),
         kind,
+        headers: answer.into_parts().0.headers,
         body,
     }
 }

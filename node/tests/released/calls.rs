@@ -1,10 +1,11 @@
-//! Replays `calls.jsonl`: HTTP calls, rpcs, command lines and webhooks, each with the shape of the release's answer.
+//! Replays scripts: HTTP calls, rpcs, command lines and webhooks, each with the shape of the release's answer.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use super::player::{Answered, LIMIT, Player, Step};
-use super::release::{DE4AF26, F52B6D6E, Release};
+use super::player::{LIMIT, Player, back_off};
+use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
+use super::step::{Answered, Step};
 use super::{ONSALE, metrics, shape};
 
 /// Each broken step waits for `LIMIT`, so the replay stops after a few.
@@ -12,18 +13,30 @@ const BROKEN_STEPS_MAX: usize = 3;
 
 #[test]
 fn calls_and_metrics_of_de4af26_are_compatible() {
-    replay(DE4AF26);
+    replay_calls(DE4AF26);
 }
 
 #[test]
 fn calls_webhooks_and_metrics_of_f52b6d6e_are_compatible() {
-    replay(F52B6D6E);
+    replay_calls(F52B6D6E);
 }
 
-fn replay(release: Release) {
+#[test]
+fn calls_webhooks_and_metrics_of_d47903f1_are_compatible() {
+    replay_calls(D47903F1);
+}
+
+fn replay_calls(release: Release) {
     let mut player = Player::start(release, Path::new(ONSALE));
-    let mut broken = Vec::new();
-    for step in release.lines::<Step>("calls.jsonl") {
+    replay(&mut player, "calls.jsonl");
+    let missing = eventually(|| (metrics::missing(release, &player.metrics()), true));
+    release.assert_kept(missing.as_slice());
+}
+
+/// Plays a script, and compares the answers with those of the release.
+pub fn replay(player: &mut Player, script: &str) {
+    let (release, mut broken) = (player.release, Vec::new());
+    for step in release.lines::<Step>(script) {
         broken.extend(eventually(|| {
             let (Some(today), Some(released)) = (player.play(&step), &step.answer) else {
                 return (Vec::new(), false);
@@ -36,23 +49,20 @@ fn replay(release: Release) {
             release.assert_kept(&broken);
         }
     }
-    broken.extend(eventually(|| {
-        (metrics::missing(release, &player.metrics()), true)
-    }));
     release.assert_kept(&broken);
 }
 
 /// Repeats a check that returns its differences and whether they may pass. Returns those that stay, as one text.
 fn eventually(mut check: impl FnMut() -> (Vec<String>, bool)) -> Option<String> {
-    let until = Instant::now() + LIMIT;
+    let started = Instant::now();
     loop {
         let (found, may_pass) = check();
         if found.is_empty() {
             return None;
-        } else if !may_pass || Instant::now() > until {
+        } else if !may_pass || started.elapsed() > LIMIT {
             return Some(found.join("\n"));
         }
-        std::thread::sleep(Duration::from_millis(100));
+        back_off(started);
     }
 }
 

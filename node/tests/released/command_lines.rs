@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use clap::{Arg, ArgAction, Command, CommandFactory as _};
 use serde::{Deserialize, Serialize};
 
-use super::release::F52B6D6E;
+use super::release::{D47903F1, F52B6D6E};
 
 /// A line of `commands.jsonl`.
 #[derive(Serialize, Deserialize)]
@@ -49,6 +49,12 @@ pub struct Argument {
 fn command_lines_of_f52b6d6e_are_accepted() {
     let released = F52B6D6E.lines("commands.jsonl");
     F52B6D6E.assert_kept(&differences(&released, cli::Cli::command()));
+}
+
+#[test]
+fn command_lines_of_d47903f1_are_accepted() {
+    let released = D47903F1.lines("commands.jsonl");
+    D47903F1.assert_kept(&differences(&released, cli::Cli::command()));
 }
 
 /// Lists a command and all its subcommands.

@@ -9,7 +9,7 @@ use toml::Value;
 use tools::local::{Local, ports};
 
 use super::ONSALE;
-use super::release::{DE4AF26, F52B6D6E, Release};
+use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 
 #[test]
 fn configurations_of_de4af26_start() {
@@ -19,6 +19,11 @@ fn configurations_of_de4af26_start() {
 #[test]
 fn configurations_of_f52b6d6e_start() {
     start_all(F52B6D6E, Path::new(ONSALE));
+}
+
+#[test]
+fn configurations_of_d47903f1_start() {
+    start_all(D47903F1, Path::new(ONSALE));
 }
 
 pub fn start_all(release: Release, program: &Path) {
@@ -44,10 +49,15 @@ pub fn start_all(release: Release, program: &Path) {
         });
         let written: Vec<PathBuf> = written.collect();
         // Certificates expire, so they are made now, by the command that the files name.
-        let mut init = Command::new(program);
-        let made = init.args(["certs", "init"]).current_dir(&directory);
-        let made = made.output().expect("the program starts");
-        assert!(made.status.success(), "release {release}: {made:?}");
+        if release
+            .text(&format!("config/{}", files[0]))
+            .contains("= \"certs")
+        {
+            let mut init = Command::new(program);
+            let made = init.args(["certs", "init"]).current_dir(&directory);
+            let made = made.output().expect("the program starts");
+            assert!(made.status.success(), "release {release}: {made:?}");
+        }
         if let Err(error) = Local::resume(program.to_owned(), &written) {
             release.assert_kept(&[format!("no node starts with {files:?}: {error:#}")]);
         }
@@ -69,6 +79,8 @@ fn configuration_keys_keep_their_values() {
         (DE4AF26, "config/every_key.toml"),
         (F52B6D6E, "config/every_key.toml"),
         (F52B6D6E, "config/every_service.toml"),
+        (D47903F1, "config/every_key.toml"),
+        (D47903F1, "config/every_service.toml"),
     ] {
         let released: Value = toml::from_str(&release.text(name)).expect("is TOML");
         let mut lost = Vec::new();

@@ -2,13 +2,10 @@
 //! and the sale goes on.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
 use onsale::evidence::{Evidence, unhex};
 use proto::channel::v1::VisitorPhase;
 use serde_json::{Value, json};
@@ -18,12 +15,13 @@ use tools::local::{Local, Node};
 
 use super::ask::Caller;
 use super::evening::{PIT, STALLS};
-use super::release::{DE4AF26, F52B6D6E, Release};
-use super::rpc::Partner;
+use super::opened::Opened;
+use super::pack::unpacked;
+use super::player::{LIMIT, Player, back_off};
+use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use super::shop::{self, Shop};
-use super::{ONSALE, pack};
+use super::{ONSALE, calls};
 
-const LIMIT: Duration = Duration::from_secs(60);
 /// The recording whose node wrote `backup.tar.zst`.
 pub const BACKED_UP: &str = "one-node-snapshots";
 
@@ -98,12 +96,27 @@ fn three_nodes_of_f52b6d6e_open_with_snapshots() {
 }
 
 #[test]
+fn one_node_of_d47903f1_opens() {
+    opens(D47903F1, "one-node");
+}
+
+#[test]
+fn one_node_of_d47903f1_opens_with_snapshots() {
+    opens(D47903F1, "one-node-snapshots");
+}
+
+#[test]
+fn three_nodes_of_d47903f1_open_with_snapshots() {
+    opens(D47903F1, "three-nodes-snapshots");
+}
+
+#[test]
 fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
-    let opened = Opened::start(F52B6D6E, unpacked(&F52B6D6E.path("one-node.tar.zst")));
-    finds_everything(F52B6D6E, &opened.local, &F52B6D6E.json("one-node.json"));
+    let opened = Opened::start(F52B6D6E, "one-node");
+    finds_everything(&opened);
     let (caller, key) = (
-        Caller::new(&opened.local.nodes()[0].http_address),
-        opened.local.operator_key(),
+        Caller::new(&opened.local().nodes()[0].http_address),
+        opened.local().operator_key(),
     );
     let orders =
         |words: &str| caller.read(key, &format!("/v1/reports/orders?q={words}"))["rows"].take();
@@ -124,32 +137,55 @@ fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
     assert_eq!(entries("Ada Miller"), json!([]));
 }
 
-/// The backup has no snapshot, so the restore decides every command again. Unlike the digests, the answers that are
-/// compared here include the ledger.
 #[test]
 fn backup_of_f52b6d6e_is_restored() {
-    let directory = unpacked(&F52B6D6E.path("backup.tar.zst"));
+    is_restored(F52B6D6E);
+}
+
+#[test]
+fn log_of_f52b6d6e_replays_to_the_same_digests() {
+    replays_to_the_same_digests(F52B6D6E);
+}
+
+#[test]
+fn backup_of_d47903f1_is_restored() {
+    is_restored(D47903F1);
+}
+
+#[test]
+fn log_of_d47903f1_replays_to_the_same_digests() {
+    replays_to_the_same_digests(D47903F1);
+}
+
+/// The backup has no snapshot, so the restore decides every command again. Unlike the digests below log level 4, the
+/// answers that are compared here include the ledger.
+fn is_restored(release: Release) {
+    let directory = unpacked(&release.path("backup.tar.zst"));
     let restore = "restore --from backup --config node-1.toml node-1";
-    run(F52B6D6E, Path::new(ONSALE), directory.path(), restore);
-    let mut figures: Value = F52B6D6E.json(&format!("{BACKED_UP}.json"));
+    run(release, Path::new(ONSALE), directory.path(), restore);
+    let mut figures: Value = release.json(&format!("{BACKED_UP}.json"));
     // A restore replaces the key that signs passes.
     let answers = figures["answers"].as_object_mut().expect("has answers");
     answers.remove("/v1/pass-keys");
     forget(&mut figures, "digest");
     forget(&mut figures, "revision");
-    is_whole(Opened::start(F52B6D6E, directory), &figures);
+    is_whole(Opened::start_in(
+        release,
+        directory,
+        figures,
+        Path::new(ONSALE),
+    ));
 }
 
 /// The backup has the whole log, with the digests of the release's state. If this test fails, a command is now
 /// decided differently. Keep the old decision for old entries, and give the new one a new log level.
-#[test]
-fn log_of_f52b6d6e_replays_to_the_same_digests() {
-    let directory = unpacked(&F52B6D6E.path("backup.tar.zst"));
-    let released: Vec<u64> = F52B6D6E.json("backup.json");
-    let today = verify_backup(F52B6D6E, Path::new(ONSALE), directory.path());
+fn replays_to_the_same_digests(release: Release) {
+    let directory = unpacked(&release.path("backup.tar.zst"));
+    let released: Vec<u64> = release.json("backup.json");
+    let today = verify_backup(release, Path::new(ONSALE), directory.path());
     assert_eq!(
         today, released,
-        "the groups, snapshots, entries and digests that are replayed of release {F52B6D6E}"
+        "the groups, snapshots, entries and digests that are replayed of release {release}"
     );
 }
 
@@ -186,11 +222,10 @@ pub fn forget(value: &mut Value, field: &str) {
 /// Nodes that open a released folder can all go back, until an operator finishes the upgrade: that takes every node.
 #[test]
 fn an_upgrade_is_finished_once_every_node_is_there() {
-    let packed = DE4AF26.path("three-nodes.tar.zst");
-    let mut opened = Opened::start(DE4AF26, unpacked(&packed));
-    let api = opened.local.api();
-    let events = Caller::new(&opened.local.nodes()[0].http_address)
-        .read(opened.local.operator_key(), "/v1/events");
+    let mut opened = Opened::start(DE4AF26, "three-nodes");
+    let api = opened.local().api();
+    let events = Caller::new(&opened.local().nodes()[0].http_address)
+        .read(opened.local().operator_key(), "/v1/events");
     let events = events["events"].as_array().expect("is a list");
     let hall = events.iter().find(|event| event["name"] == "Hall");
     let hall = hall.expect("is there")["event_id"].as_u64().expect("an id");
@@ -200,29 +235,29 @@ fn an_upgrade_is_finished_once_every_node_is_there() {
     assert!(words.starts_with("UPGRADE_UNFINISHED"), "{words}");
     assert!(words.contains("onsale ctl upgrade finish"), "{words}");
 
-    opened.local.kill(2);
+    opened.player.local.kill(2);
     let refused = api.finish_upgrade().expect_err("a node is missing");
     let words = refused.to_string();
     assert!(words.contains("node 3 does not answer"), "{words}");
     assert!(!api.upgrade().expect("is told").finished);
 
-    opened.local.restart(2).expect("starts");
+    opened.player.local.restart(2).expect("starts");
     let until = Instant::now() + LIMIT;
-    while !opened.local.is_ready(2).expect("runs") {
+    while !opened.player.local.is_ready(2).expect("runs") {
         assert!(Instant::now() < until, "node 3 comes back");
         std::thread::sleep(Duration::from_millis(50));
     }
     assert!(api.finish_upgrade().expect("all are there").finished);
     api.set_note(hall, "Doors at seven").expect("is known now");
-    opened.again();
-    let hall = opened.local.api().event(hall).expect("is there");
+    opened.restart();
+    let hall = opened.local().api().event(hall).expect("is there");
     assert_eq!(hall.note, "Doors at seven");
 }
 
 #[test]
 fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
-    let opened = Opened::start(F52B6D6E, unpacked(&F52B6D6E.path("one-node.tar.zst")));
-    let (api, directory) = (opened.local.api(), tempfile::tempdir().unwrap());
+    let opened = Opened::start(F52B6D6E, "one-node");
+    let (api, directory) = (opened.local().api(), tempfile::tempdir().unwrap());
     let season = "name = 'Spring'\nplan = 'plan.toml'\nseason = [\
         { name = 'A', starts_at = '2083-03-01T19:00:00Z' }, { name = 'B', starts_at = '2083-04-01T19:00:00Z' }]";
     for (name, text) in [
@@ -236,9 +271,9 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
             .args(["ctl", "--json", "events", "apply", "season.toml", "--yes"])
             .env(
                 "ONSALE_URL",
-                format!("http://{}", opened.local.nodes()[0].http_address),
+                format!("http://{}", opened.local().nodes()[0].http_address),
             )
-            .env("ONSALE_KEY", opened.local.operator_key())
+            .env("ONSALE_KEY", opened.local().operator_key())
             .current_dir(directory.path())
             .output()
             .unwrap();
@@ -246,8 +281,8 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
         assert!(output.status.success(), "{warnings}");
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let path = format!("/v1/events/{}", report["event_ids"][1]);
-        let caller = Caller::new(&opened.local.nodes()[0].http_address);
-        let event = caller.read(opened.local.operator_key(), &path);
+        let caller = Caller::new(&opened.local().nodes()[0].http_address);
+        let event = caller.read(opened.local().operator_key(), &path);
         (event["season"].clone(), warnings.contains("upgrade finish"))
     };
     assert_eq!(apply(), (Value::Null, true));
@@ -261,10 +296,10 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
 fn three_nodes_that_sold_out() {
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/released");
     let packed = beside.join(DE4AF26.0).join("three-nodes.tar.zst");
-    let opened = Opened::start(DE4AF26, unpacked(&packed));
-    let api = opened.local.api();
-    let caller = Caller::new(&opened.local.nodes()[0].http_address);
-    let read = |path: &str| caller.read(opened.local.operator_key(), path);
+    let opened = Opened::start_in(DE4AF26, unpacked(&packed), Value::Null, Path::new(ONSALE));
+    let api = opened.local().api();
+    let caller = Caller::new(&opened.local().nodes()[0].http_address);
+    let read = |path: &str| caller.read(opened.local().operator_key(), path);
     let event = read("/v1/events")["events"][0]["event_id"].as_u64();
     let event = event.expect("has an id");
     let seats = api.event(event).expect("is there").seats;
@@ -285,7 +320,7 @@ fn three_nodes_that_sold_out() {
     // What one gives back another visitor buys.
     let body = json!({"partner_id": orders[0]["partner_id"]}).to_string();
     let key = caller.ask(
-        opened.local.operator_key(),
+        opened.local().operator_key(),
         "POST",
         "/v1/keys",
         body.as_bytes(),
@@ -294,7 +329,7 @@ fn three_nodes_that_sold_out() {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
         let mut shop = Shop::new(
-            &opened.local.partner_addresses(),
+            &opened.local().partner_addresses(),
             key.as_str().expect("is text"),
         );
         let order = orders[0]["order_id"]
@@ -309,110 +344,44 @@ fn three_nodes_that_sold_out() {
     assert_eq!(seats.free, orders[0]["seats"].as_u64().expect("a number"));
 }
 
-fn unpacked(archive: &Path) -> tempfile::TempDir {
-    let directory = tempfile::tempdir().expect("a directory");
-    pack::unpack(archive, directory.path());
-    directory
-}
-
-/// Nodes on a folder that was unpacked.
-struct Opened {
-    release: Release,
-    local: Local,
-    files: Vec<PathBuf>,
-    /// Held while the nodes run: their ports are a part of what they stored.
-    _ports: TcpListener,
-    _turn: MutexGuard<'static, ()>,
-    _folder: tempfile::TempDir,
-}
-
-impl Opened {
-    fn start(release: Release, folder: tempfile::TempDir) -> Opened {
-        // One after the other: three clusters at once are slow to elect leaders on a small machine.
-        static TURN: Mutex<()> = Mutex::new(());
-        let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut files = Vec::new();
-        for id in 1.. {
-            let file = folder.path().join(format!("node-{id}.toml"));
-            let Ok(text) = std::fs::read_to_string(&file) else {
-                break;
-            };
-            let data = folder.path().join(format!("node-{id}"));
-            let there = format!("data_dir = {:?}", data.to_str().expect("UTF-8"));
-            let text = text.replace(&format!("data_dir = \"node-{id}\""), &there);
-            std::fs::write(&file, text).expect("can be written");
-            files.push(file);
-        }
-        let ports = wait_for_ports(&files);
-        Opened {
-            release,
-            local: Local::resume(ONSALE.into(), &files).unwrap_or_else(|error| {
-                panic!("the data of release {release} does not open: {error:#}")
-            }),
-            files,
-            _ports: ports,
-            _turn: turn,
-            _folder: folder,
-        }
-    }
-
-    fn again(&mut self) {
-        for index in 0..self.files.len() {
-            self.local.kill(index);
-        }
-        self.local = Local::resume(ONSALE.into(), &self.files).expect("opens what it wrote itself");
-    }
-}
-
-/// Returns when no other test run has nodes on these ports. The port below them all is the lock.
-fn wait_for_ports(files: &[PathBuf]) -> TcpListener {
-    let mut ports = BTreeSet::new();
-    for file in files {
-        let node = Config::read(file).expect("is read").node;
-        for address in [node.peer_address, node.partner_address, node.http_address] {
-            let (host, port) = address.rsplit_once(':').expect("has a port");
-            assert_eq!(host, "127.0.0.1");
-            ports.insert(port.parse::<u16>().expect("is a number"));
-        }
-    }
-    let bind = |port: u16| TcpListener::bind(("127.0.0.1", port));
-    let until = Instant::now() + LIMIT;
-    let first = ports.first().expect("a node has ports");
-    loop {
-        if let Ok(lock) = bind(first - 1)
-            && ports.iter().all(|port| bind(*port).is_ok())
-        {
-            return lock;
-        }
-        assert!(
-            Instant::now() < until,
-            "other programs use ports of {ports:?}"
-        );
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 fn opens(release: Release, name: &str) {
-    let directory = unpacked(&release.path(&format!("{name}.tar.zst")));
-    let figures = release.json(&format!("{name}.json"));
-    is_whole(Opened::start(release, directory), &figures);
+    is_whole(Opened::start(release, name));
 }
 
-/// Checks that the nodes give the recorded answers, sell on, and keep those sales over a restart.
-fn is_whole(mut opened: Opened, figures: &Value) {
+/// Checks that the nodes give the recorded answers, sell on, and keep those sales over a restart. Then checks that
+/// finishing the upgrade changes no posting, and ends no buyer's link or code.
+fn is_whole(mut opened: Opened) {
+    let release = opened.player.release;
+    let follow_links = |opened: &mut Opened| {
+        if opened.figures.get("known").is_some() {
+            calls::replay(&mut opened.player, "links.jsonl");
+        }
+    };
+    finds_everything(&opened);
+    follow_links(&mut opened);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    finds_everything(opened.release, &opened.local, figures);
-    let sold = runtime.block_on(sells_on(&opened.local, figures));
-    opened.again();
-    for (event, sold) in sold {
-        let seats = opened.local.api().event(event).expect("is there").seats;
-        assert_eq!(seats.sold, sold, "event {event} after another start");
+    let sold = runtime.block_on(sells_on(opened.local(), &opened.figures));
+    let restart = |opened: &mut Opened| {
+        opened.restart();
+        for (event, sold) in &sold {
+            let seats = opened.local().api().event(*event).expect("is there").seats;
+            assert_eq!(seats.sold, *sold, "event {event} after another start");
+        }
+    };
+    restart(&mut opened);
+    // The first release had no ledger.
+    if release != DE4AF26 {
+        opened.finish_upgrade();
+        opened.assert_postings_unchanged();
+        restart(&mut opened);
+        opened.assert_postings_unchanged();
+        follow_links(&mut opened);
     }
 }
 
 /// On every node, with the keys of that evening.
-fn finds_everything(release: Release, local: &Local, figures: &Value) {
-    let partner = Partner::new(release);
+fn finds_everything(opened: &Opened) {
+    let (release, local, figures) = (opened.player.release, opened.local(), &opened.figures);
     let key = |name: &str| figures["keys"][name].as_str().expect("is a key");
     for node in local.nodes() {
         let caller = Caller::new(&node.http_address);
@@ -431,9 +400,9 @@ fn finds_everything(release: Release, local: &Local, figures: &Value) {
         let revoked = caller.ask(key("revoked"), "GET", "/v1/events", &[]);
         assert_eq!(revoked.status, 401, "a revoked key");
         for (path, then) in figures["answers"].as_object().expect("has answers") {
-            let until = Instant::now() + LIMIT;
+            let started = Instant::now();
             loop {
-                let now = read(local, node, &partner, figures, path);
+                let now = read(&opened.player, (node, &caller), figures, path);
                 let mut lost = Vec::new();
                 compare(then, &now, path, &mut lost);
                 if lost.is_empty() {
@@ -441,21 +410,26 @@ fn finds_everything(release: Release, local: &Local, figures: &Value) {
                 }
                 // A leader is elected, or the index reads on.
                 assert!(
-                    Instant::now() < until,
+                    started.elapsed() < LIMIT,
                     "released in {release} and for ever: what it stored is found. Now on node {}:\n{}\n{}",
                     node.id,
                     lost.join("\n"),
                     now["detail"]
                 );
-                std::thread::sleep(Duration::from_millis(50));
+                back_off(started);
             }
         }
     }
 }
 
 /// Answers a recorded question: a path to GET, or a path to POST or an rpc, followed by a space and the request.
-pub fn read(local: &Local, node: &Node, partner: &Partner, figures: &Value, asked: &str) -> Value {
-    let (caller, key) = (Caller::new(&node.http_address), local.operator_key());
+pub fn read(
+    player: &Player,
+    (node, caller): (&Node, &Caller),
+    figures: &Value,
+    asked: &str,
+) -> Value {
+    let (partner, key) = (&player.partner, player.local.operator_key());
     match asked.split_once(' ') {
         None => caller.ask(key, "GET", asked, &[]).json(),
         Some((path, body)) if path.starts_with('/') => {

@@ -15,6 +15,12 @@ pub fn unpack(file: &Path, directory: &Path) {
     unpacked.unwrap_or_else(|error| panic!("{file:?}: {error}"));
 }
 
+pub fn unpacked(file: &Path) -> tempfile::TempDir {
+    let directory = tempfile::tempdir().expect("a directory");
+    unpack(file, directory.path());
+    directory
+}
+
 /// Packs the entries whose paths, relative to the directory, are `wanted`. Owners are left out.
 pub fn pack(directory: &Path, wanted: impl Fn(&Path) -> bool, file: &Path) {
     let to = File::create(file).expect("can be written");

@@ -1,6 +1,7 @@
 //! Plays the steps of a script against real nodes, as the programs of operators and partners would.
 
 use std::collections::BTreeMap;
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,7 +10,6 @@ use std::time::{Duration, Instant};
 use cluster::components::WallClock as _;
 use onsale::config::Config;
 use onsale::evidence::hex;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::{Call, Line};
@@ -18,11 +18,14 @@ use tools::local::provider::{Running, press};
 use tools::local::{Local, Profile, Settings};
 
 use super::ask::{Caller, FORM, JSON};
+use super::browser::Browser;
 use super::pack;
 use super::release::Release;
 use super::rpc::Partner;
 use super::services::Services;
 use super::shop::Shop;
+use super::step::{Answered, Step};
+use crate::smtp::Smtp;
 
 /// What happens by itself has happened within this.
 pub const LIMIT: Duration = Duration::from_secs(60);
@@ -30,105 +33,17 @@ pub const LIMIT: Duration = Duration::from_secs(60);
 const PROCESS: &str = "process";
 const GRPC: &str = "application/grpc";
 
-/// One line. `{name}` stands for what an answer before had, `{+60}` for the moment in a minute.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct Step {
-    /// `GET /v1/events`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub call: String,
-    /// `SalesService/GetOrder`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub rpc: String,
-    /// The words after `onsale ctl --json`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub ctl: String,
-    /// The words after `onsale`. The node's URL and the key are in the environment.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub run: String,
-    /// A destination and the type of the webhook that it expects: `orders onsale.order.placed`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub webhook: String,
-    /// What others do in between: see `Player::act`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub act: String,
-    /// The caller's key. The default is the operator's, and `{partner_key}` for an rpc.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub by: Option<String>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub headers: BTreeMap<String, String>,
-    /// A string is sent as it is, and anything else as JSON.
-    #[serde(skip_serializing_if = "Value::is_null")]
-    pub body: Value,
-    /// Fields that are sent as a form, in place of `body`.
-    #[serde(skip_serializing_if = "Value::is_null")]
-    pub form: Value,
-    /// Names for parts of the answer.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub keep: BTreeMap<String, String>,
-    /// Asked again until these parts are so; `null` stands for anything.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub until: BTreeMap<String, Value>,
-    /// Fields of the answer that depend on timing. The recorder leaves them out, at any depth.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub varies: Vec<String>,
-    /// Whether the nodes take snapshots because of it, as after an erasure. The directory without snapshots skips it.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub causes_snapshots: bool,
-    /// The release's answer, with the shape of its body.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub answer: Option<Answered>,
-}
-
-impl Step {
-    pub fn name(&self) -> String {
-        let kinds = [
-            ("", &self.call),
-            ("rpc ", &self.rpc),
-            ("onsale ctl ", &self.ctl),
-            ("onsale ", &self.run),
-            ("webhook ", &self.webhook),
-            ("", &self.act),
-        ];
-        let mut kinds = kinds.into_iter();
-        let (kind, words) = kinds.find(|(_, words)| !words.is_empty()).expect("a step");
-        format!("{kind}{words}")
-    }
-
-    pub fn only_reads(&self) -> bool {
-        self.call.starts_with("GET ") || self.ctl.contains(" list") || self.ctl.contains(" show")
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Answered {
-    /// The HTTP status, or the exit status. A webhook has 200 if its signature is valid, and 401 if not.
-    pub status: u16,
-    /// The content type.
-    pub kind: String,
-    pub body: Value,
-}
-
-impl Answered {
-    fn new(status: u16, kind: &str, body: Value) -> Answered {
-        let kind = kind.to_owned();
-        Answered { status, kind, body }
-    }
-
-    pub fn is_success(&self) -> bool {
-        self.status == 0 || (200..400).contains(&self.status)
-    }
-}
-
 pub struct Player {
     pub local: Local,
     /// The values that names in steps stand for.
     pub known: BTreeMap<String, Value>,
     pub partner: Partner,
-    release: Release,
-    program: PathBuf,
-    services: Services,
+    pub browsers: BTreeMap<String, Browser>,
+    pub release: Release,
+    pub program: PathBuf,
+    pub services: Services,
+    /// How long a step is repeated until it has the expected answer.
+    pub timeout: Duration,
     provider: Option<Running>,
     /// The working directory of command lines.
     directory: tempfile::TempDir,
@@ -139,7 +54,7 @@ impl Player {
     /// Starts a node of its own.
     pub fn start(release: Release, program: &Path) -> Player {
         let directory = tempfile::tempdir().expect("a directory");
-        let services = Services::start();
+        let services = Services::start(TcpListener::bind("127.0.0.1:0").expect("a port is free"));
         let mut base = Config::default();
         services.configure(&mut base, &directory.path().join("backup"));
         // Else the second node could not be drained again.
@@ -168,17 +83,11 @@ impl Player {
         services: Services,
         directory: tempfile::TempDir,
     ) -> Player {
-        let large = plan::bowl(10_000).to_json();
-        let large = serde_json::from_slice(&large).expect("is JSON");
-        let known = [
-            ("plan", release.json("plan.json")),
-            ("large_plan", large),
-            ("plan_file", json!(release.path("plan.json"))),
-            ("evidence_file", json!("evidence.json")),
-        ];
         Player {
             local,
-            known: known.map(|(name, value)| (name.to_owned(), value)).into(),
+            known: BTreeMap::new(),
+            browsers: BTreeMap::new(),
+            timeout: LIMIT,
             partner: Partner::new(release),
             release,
             program: program.to_owned(),
@@ -195,44 +104,43 @@ impl Player {
             self.act(&self.fill(&step.act), &step.body);
             return None;
         }
-        let until = Instant::now() + LIMIT;
+        let (started, mut last) = (Instant::now(), None);
         loop {
-            if let Some(answer) = self.ask(step) {
-                let is_so = |(part, value): (&String, &Value)| {
-                    let told = answer.body.pointer(part).unwrap_or(&Value::Null);
-                    if value.is_null() {
-                        !told.is_null()
-                    } else {
-                        *told == self.fill_value(value)
-                    }
-                };
-                if step.until.iter().all(is_so) {
-                    for (name, part) in &step.keep {
-                        if let Some(value) = answer.body.pointer(part) {
-                            self.known.insert(name.clone(), value.clone());
-                        }
-                    }
+            match self.ask(step) {
+                Some(answer) if self.is_expected(step, &answer) => {
+                    let kept = step.keep.iter();
+                    let kept =
+                        kept.filter_map(|(name, part)| Some((name.clone(), answer.part(part)?)));
+                    self.known.extend(kept);
                     return Some(answer);
                 }
-                assert!(
-                    Instant::now() < until,
-                    "release {}: {} does not reach {:?}: {} {}",
-                    self.release,
-                    step.name(),
-                    step.until,
-                    answer.status,
-                    answer.body
-                );
-            } else {
-                let (release, name) = (self.release, step.name());
-                let wanted = &step.until;
-                assert!(
-                    Instant::now() < until,
-                    "release {release}: no {name} with {wanted:?} arrives"
-                );
+                Some(answer) => last = Some(format!("{} {}", answer.status, answer.body)),
+                None => {}
             }
-            std::thread::sleep(Duration::from_millis(50));
+            assert!(
+                started.elapsed() < self.timeout,
+                "release {}: {} does not reach {} {:?}: {}",
+                self.release,
+                step.name(),
+                json!(step.until),
+                step.contains,
+                last.as_deref().unwrap_or("nothing arrives")
+            );
+            back_off(started);
         }
+    }
+
+    pub fn is_expected(&self, step: &Step, answer: &Answered) -> bool {
+        let has_value = |(part, value): (&String, &Value)| {
+            let found = answer.part(part).unwrap_or_default();
+            if value.is_null() {
+                !found.is_null()
+            } else {
+                found == self.fill_value(value)
+            }
+        };
+        let has_text = |text: &String| answer.body.to_string().contains(&self.fill(text));
+        step.until.iter().all(has_value) && step.contains.iter().all(has_text)
     }
 
     /// Returns the metrics of the nodes that run.
@@ -245,7 +153,10 @@ impl Player {
     }
 
     /// Returns `None` while a webhook has not arrived.
-    fn ask(&self, step: &Step) -> Option<Answered> {
+    pub fn ask(&mut self, step: &Step) -> Option<Answered> {
+        if !step.shop.is_empty() {
+            return Some(self.browse(step));
+        }
         let node = &self.local.nodes()[0];
         let key = |default: &str| self.fill(step.by.as_deref().unwrap_or(default));
         let operator = self.local.operator_key();
@@ -258,16 +169,11 @@ impl Player {
                 webhook.payload,
             ))
         } else if let Some((method, path)) = step.call.split_once(' ') {
-            let (kind, body) = match (self.fill_value(&step.body), self.fill_value(&step.form)) {
-                (Value::Null, Value::Null) => (JSON, String::new()),
-                (Value::Null, form) => (FORM, serde_urlencoded::to_string(form).expect("a form")),
-                (Value::String(text), _) => ("text/plain", text),
-                (body, _) => (JSON, body.to_string()),
-            };
+            let (kind, body) = self.body(step);
             let (caller, path) = (Caller::new(&node.http_address), self.fill(path));
             let mut headers = vec![("content-type", kind)];
             headers.extend(step.headers.iter().map(|(name, value)| (&**name, &**value)));
-            let answer = caller.send(&key(operator), method, &path, &headers, body.as_bytes());
+            let answer = caller.send(&key(operator), method, &path, &headers, &body);
             Some(Answered::new(answer.status, &answer.kind, answer.json()))
         } else if !step.rpc.is_empty() {
             let (key, request) = (key("{partner_key}"), self.fill_value(&step.body));
@@ -298,8 +204,34 @@ impl Player {
         }
     }
 
+    /// Returns the content type and the body of a call.
+    pub fn body(&self, step: &Step) -> (&'static str, Vec<u8>) {
+        if !step.file.is_empty() {
+            let content = std::fs::read(self.release.path(&step.file));
+            return ("application/octet-stream", content.expect("is recorded"));
+        }
+        let (kind, text) = match (self.fill_value(&step.body), self.fill_value(&step.form)) {
+            _ if !step.text.is_empty() => ("text/plain", self.fill(&step.text)),
+            (Value::Null, Value::Null) => (JSON, String::new()),
+            (Value::Null, form) => (FORM, serde_urlencoded::to_string(form).expect("a form")),
+            (Value::String(text), _) => ("text/plain", text),
+            (body, _) => (JSON, body.to_string()),
+        };
+        (kind, text.into_bytes())
+    }
+
+    fn browse(&mut self, step: &Step) -> Answered {
+        let config = Config::read(&self.local.folder().join("node-1.toml")).expect("is valid");
+        let (path, form) = (self.fill(&step.shop), self.fill_value(&step.form));
+        let browser = match &step.by {
+            Some(name) => self.browsers.entry(name.clone()).or_default(),
+            None => &mut Browser::default(),
+        };
+        browser.open(&config.shop.address, &path, &form)
+    }
+
     /// The text with all names replaced. The events of `de4af26` move from 2030 to the year of later recordings.
-    fn fill(&self, text: &str) -> String {
+    pub fn fill(&self, text: &str) -> String {
         let text = text.replace("2030-05-01", "2099-05-01");
         let mut filled = String::new();
         let mut rest = text.as_str();
@@ -343,6 +275,14 @@ impl Player {
             return moment_in(Duration::from_secs(seconds.parse().expect("seconds"))).into();
         }
         match name {
+            "plan" => self.release.json("plan.json"),
+            "large_plan" => serde_json::from_slice(&plan::bowl(10_000).to_json()).expect("is JSON"),
+            "plan_file" => json!(self.release.path("plan.json")),
+            "logo_file" => json!(self.release.path("logo.png")),
+            "evidence_file" => json!("evidence.json"),
+            "mock_url" => json!(format!("http://{}", self.services.receiver)),
+            "mock_port" => json!(self.services.receiver.port()),
+            "mail_server" => Smtp::start().settings(),
             "uuid" => uuid().into(),
             "now_ms" => MachineClock.now_ms().into(),
             name => self.known.get(name).cloned().unwrap_or_else(|| {
@@ -468,6 +408,12 @@ impl Player {
         self.known
             .insert("other_visitor".to_owned(), hex(&visitors[1].0).into());
     }
+}
+
+/// Sleeps before another attempt. The pause grows with the wait, because each attempt costs CPU time.
+pub fn back_off(started: Instant) {
+    let pause = started.elapsed() / 2;
+    std::thread::sleep(pause.clamp(Duration::from_millis(50), Duration::from_secs(1)));
 }
 
 /// Makes a UUIDv7 that no other call has returned.

@@ -6,13 +6,15 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 
 /// A release, named by its commit.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Release(pub &'static str);
 
 /// Version 0.1.0, with data format and log level 1.
 pub const DE4AF26: Release = Release("de4af26");
 /// Version 0.2.0, with data format and log level 2.
 pub const F52B6D6E: Release = Release("f52b6d6e");
+/// Version 0.3.0, with data format and log level 3.
+pub const D47903F1: Release = Release("d47903f1");
 
 impl Release {
     pub fn path(self, name: &str) -> PathBuf {

@@ -1,4 +1,6 @@
 //! The services around a node that plays a script: a payment provider, a webhook receiver and a backup directory.
+//!
+//! The receiver also answers the requests with which a node tests a Stripe account or an OpenID Connect provider.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -11,19 +13,21 @@ use base64::engine::general_purpose::STANDARD;
 use cluster::components::WallClock as _;
 use onsale::config::Config;
 use ring::hmac;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::local::provider::Provider;
 
 /// One webhook destination for each kind of notification, named after that kind.
 const DESTINATIONS: [&str; 6] = ["orders", "mail", "sms", "paper", "invoices", "accounting"];
 const SIGNING_KEY: [u8; 32] = [7; 32];
+const ISSUER_KEY: &str = "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo";
+const STRIPE_AUTHORIZATION: &str = "Bearer sk_test_recorded";
 /// The age in seconds at which the Standard Webhooks libraries reject a request.
 const TIMESTAMP_TOLERANCE_S: u64 = 300;
 
 pub struct Services {
     pub provider: Provider,
-    receiver: SocketAddr,
+    pub receiver: SocketAddr,
     inbox: Arc<Mutex<Vec<Webhook>>>,
 }
 
@@ -36,8 +40,7 @@ pub struct Webhook {
 }
 
 impl Services {
-    pub fn start() -> Services {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    pub fn start(listener: TcpListener) -> Services {
         let services = Services {
             provider: Provider::new().expect("a port is free"),
             receiver: listener.local_addr().expect("is bound"),
@@ -59,6 +62,10 @@ impl Services {
     pub fn configure(&self, config: &mut Config, backup: &Path) {
         self.provider.configure(config);
         config.backup.to = backup.to_str().expect("UTF-8").to_owned();
+        self.configure_notifications(config);
+    }
+
+    pub fn configure_notifications(&self, config: &mut Config) {
         let (receiver, secret) = (self.receiver, STANDARD.encode(SIGNING_KEY));
         let destinations = DESTINATIONS.map(|name| {
             format!(
@@ -89,7 +96,14 @@ impl Drop for Services {
     }
 }
 
-fn receive(mut stream: &TcpStream) -> Option<Webhook> {
+fn respond(mut stream: &TcpStream, body: &Value) -> Option<()> {
+    let length = body.to_string().len();
+    let response =
+        format!("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}");
+    stream.write_all(response.as_bytes()).ok()
+}
+
+fn receive(stream: &TcpStream) -> Option<Webhook> {
     let mut reader = BufReader::new(stream);
     let lines = reader.by_ref().lines().map_while(Result::ok);
     let mut head = lines.take_while(|line| !line.is_empty());
@@ -101,14 +115,22 @@ fn receive(mut stream: &TcpStream) -> Option<Webhook> {
     };
     let headers: BTreeMap<String, String> = head.filter_map(header).collect();
     let header = |name: &str| headers.get(name).map_or("", String::as_str);
+    if method == "GET" {
+        let url = format!("http://{}", stream.local_addr().ok()?);
+        if !target.starts_with("v1/") {
+            let key = json!({ "kty": "OKP", "crv": "Ed25519", "kid": "one", "x": ISSUER_KEY });
+            let issuer = json!({
+                "issuer": url, "authorization_endpoint": url, "token_endpoint": url, "jwks_uri": url, "keys": [key],
+            });
+            respond(stream, &issuer);
+        } else if header("authorization") == STRIPE_AUTHORIZATION {
+            respond(stream, &json!({ "object": "list", "data": [] }));
+        }
+        return None;
+    }
     let mut body = vec![0; header("content-length").parse().ok()?];
     reader.read_exact(&mut body).ok()?;
-    let receipt = r#"{"reference":"R-1"}"#;
-    let length = receipt.len();
-    let response = format!(
-        "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{receipt}"
-    );
-    stream.write_all(response.as_bytes()).ok()?;
+    respond(stream, &json!({ "reference": "R-1" }))?;
 
     let payload: Value = serde_json::from_slice(&body).unwrap_or_default();
     let (id, timestamp) = (header("webhook-id"), header("webhook-timestamp"));

@@ -1,0 +1,86 @@
+//! Kills a single node in the middle of a call, to record work that a crash has interrupted.
+
+use std::io::Write as _;
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use crate::released::pack;
+use crate::released::player::{LIMIT, Player};
+use crate::released::step::Step;
+
+const ATTEMPTS: usize = 60;
+/// More than the number of times that a call writes to the log.
+const WRITES_MAX: usize = 4;
+
+/// Kills the node after the call's first write, then its second, and so on, until the steps of `crash_at` get their
+/// answers. Each attempt starts from the same data.
+pub fn interrupt(player: &mut Player, step: &Step) {
+    let data = player.local.folder().join("node-1");
+    let saved = tempfile::tempdir().expect("a directory");
+    player.local.kill(0);
+    replace(saved.path(), &data);
+    for writes in (1..=WRITES_MAX).cycle().take(ATTEMPTS) {
+        start(player);
+        let mut log = read_log(&data);
+        let _unanswered = send(player, step);
+        let (started, mut seen) = (Instant::now(), 0);
+        while seen < writes && started.elapsed() < Duration::from_secs(1) {
+            let before = std::mem::replace(&mut log, read_log(&data));
+            seen += usize::from(before != log);
+        }
+        player.local.kill(0);
+        start(player);
+        if step.crash_at.iter().all(|check| {
+            player
+                .ask(check)
+                .is_some_and(|answer| player.is_expected(check, &answer))
+        }) {
+            return;
+        }
+        player.local.kill(0);
+        replace(&data, saved.path());
+    }
+    panic!("no crash interrupts {} at the wanted point", step.name());
+}
+
+fn start(player: &mut Player) {
+    player.local.restart(0).expect("the node starts");
+    player.local.wait_ready(0, LIMIT).expect("gets ready");
+    // New leaders write entries of their own.
+    std::thread::sleep(Duration::from_secs(1));
+}
+
+fn send(player: &Player, step: &Step) -> TcpStream {
+    let (address, key) = (
+        &player.local.nodes()[0].http_address,
+        player.local.operator_key(),
+    );
+    let (call, (_, body)) = (player.fill(&step.call), player.body(step));
+    let head = format!(
+        "{call} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {key}\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
+    let mut stream = TcpStream::connect(address).expect("the node listens");
+    stream
+        .write_all(&[head.as_bytes(), &body].concat())
+        .expect("is sent");
+    stream
+}
+
+fn read_log(data: &Path) -> Vec<Vec<u8>> {
+    pack::entries(&data.join("log"))
+        .iter()
+        .flat_map(std::fs::read)
+        .collect()
+}
+
+fn replace(directory: &Path, source: &Path) {
+    std::fs::remove_dir_all(directory).expect("can be removed");
+    let copied = Command::new("cp")
+        .arg("-a")
+        .args([source, directory])
+        .status();
+    assert!(copied.expect("cp starts").success());
+}

@@ -1,0 +1,72 @@
+//! A buyer's browser without JavaScript. It keeps cookies, fills in forms and follows redirects within the shop.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use super::ask::{Caller, FORM};
+use super::step::Answered;
+
+const REDIRECTS_MAX: usize = 5;
+
+/// Only the cookies are recorded.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Browser {
+    cookies: Vec<String>,
+    #[serde(skip)]
+    url: String,
+    #[serde(skip)]
+    page: String,
+}
+
+impl Browser {
+    /// Opens a path, or the current one for `.`, and posts `form` if it is an object. The answer has the last `url` and
+    /// its `text`.
+    pub fn open(&mut self, shop: &str, path: &str, form: &Value) -> Answered {
+        if path != "." {
+            path.clone_into(&mut self.url);
+        }
+        let mut form = form.as_object().map(|typed| self.fill_in(typed));
+        let (caller, origin) = (Caller::without_redirects(shop), format!("http://{shop}"));
+        for _ in 0..REDIRECTS_MAX {
+            let cookies = self.cookies.join("; ");
+            let headers = [("content-type", FORM), ("cookie", &cookies)];
+            let method = if form.is_some() { "POST" } else { "GET" };
+            let body = form.take().unwrap_or_default();
+            let answer = caller.send("", method, &self.url, &headers, body.as_bytes());
+            for cookie in answer.headers.get_all("set-cookie") {
+                self.set_cookie(cookie.to_str().expect("is text"));
+            }
+            if let Some(location) = answer.headers.get("location") {
+                let location = location.to_str().expect("is text");
+                self.url = location.trim_start_matches(&origin).to_owned();
+                if self.url.starts_with('/') {
+                    continue;
+                }
+            }
+            self.page = String::from_utf8_lossy(&answer.body).into();
+            let body = json!({ "url": self.url, "text": self.page });
+            return Answered::new(answer.status, &answer.kind, body);
+        }
+        panic!("{path} redirects too often");
+    }
+
+    fn set_cookie(&mut self, header: &str) {
+        let cookie = header.split(';').next().expect("has a value");
+        let name = cookie.split_inclusive('=').next().expect("has a name");
+        self.cookies.retain(|known| !known.starts_with(name));
+        self.cookies.push(cookie.to_owned());
+    }
+
+    /// Encodes the typed fields together with the page's hidden ones.
+    fn fill_in(&self, typed: &Map<String, Value>) -> String {
+        let mut fields = typed.clone();
+        for input in self.page.split(r#"<input type="hidden""#).skip(1) {
+            if let [" name=", name, " value=", value] =
+                input.split('"').take(4).collect::<Vec<_>>()[..]
+            {
+                fields.entry(name).or_insert(value.into());
+            }
+        }
+        serde_urlencoded::to_string(fields).expect("is a form")
+    }
+}

@@ -1,0 +1,76 @@
+//! Work that a release left unfinished is completed by this version.
+//!
+//! No payment waits longer than 45 days, so the release recorded `unfinished.jsonl` with its clock in 2098.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use cluster::components::WallClock as _;
+use tempfile::TempDir;
+use tools::load::connect::MachineClock;
+
+use super::opened::Opened;
+use super::release::{D47903F1, Release};
+use super::{ONSALE, calls};
+
+/// 2098-12-01 12:00 UTC, five months before the recorded events.
+pub const RECORDED_AT_S: u64 = 4_068_273_600;
+/// The scripts that need a particular time, with their delay after the start of the recording.
+pub const TIMED_SCRIPTS: [(&str, u64); 2] = [
+    ("outcome-soon.jsonl", 10 * 60),
+    ("outcome-overdue.jsonl", 60 * 86_400),
+];
+
+#[test]
+fn unfinished_work_of_d47903f1_is_completed_during_an_upgrade() {
+    let mut opened = open(D47903F1, Path::new(ONSALE));
+    calls::replay(&mut opened.player, "outcome.jsonl");
+    opened.assert_postings_unchanged();
+}
+
+#[test]
+fn unfinished_work_of_d47903f1_is_completed_after_an_upgrade() {
+    let mut opened = Opened::start(D47903F1, "unfinished");
+    opened.finish_upgrade();
+    opened.resume_work();
+    calls::replay(&mut opened.player, "outcome.jsonl");
+    opened.assert_postings_unchanged();
+}
+
+#[test]
+#[ignore = "upgrade: needs libfaketime"]
+fn sign_in_codes_and_deadlines_of_d47903f1_are_honoured() {
+    for (script, delay_s) in TIMED_SCRIPTS {
+        let (_directory, program) = with_clock(Path::new(ONSALE), RECORDED_AT_S + delay_s);
+        let mut opened = open(D47903F1, &program);
+        calls::replay(&mut opened.player, script);
+        opened.assert_postings_unchanged();
+    }
+}
+
+/// Opens the recording, and lets its background work continue.
+pub fn open(release: Release, program: &Path) -> Opened {
+    let mut opened = Opened::start_program(release, "unfinished", program);
+    opened.resume_work();
+    opened
+}
+
+/// Returns a script that runs a program with a clock that now shows this Unix time, and the script's directory.
+pub fn with_clock(program: &Path, now_s: u64) -> (TempDir, PathBuf) {
+    let architecture = std::env::consts::ARCH;
+    let library = format!("/usr/lib/{architecture}-linux-gnu/faketime/libfaketimeMT.so.1");
+    assert!(Path::new(&library).exists(), "install libfaketime");
+    let ahead_s = now_s - MachineClock.now_ms() / 1000;
+    let script = format!(
+        "#!/bin/sh\nLD_PRELOAD={library} FAKETIME=+{ahead_s} FAKETIME_DONT_FAKE_MONOTONIC=1 exec {program:?} \"$@\""
+    );
+    let directory = tempfile::tempdir().expect("a directory");
+    // If this process wrote the file, another test's fork could keep it open, and it could not be executed.
+    let written = Command::new("sh")
+        .args(["-c", r#"echo "$0" >onsale && chmod +x onsale"#, &script])
+        .current_dir(&directory)
+        .status();
+    assert!(written.expect("sh starts").success());
+    let path = directory.path().join("onsale");
+    (directory, path)
+}
