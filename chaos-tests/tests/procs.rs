@@ -64,8 +64,8 @@ fn play_beside(release: Option<&str>, name: &str) {
     match &report.outcome {
         Outcome::Passed => {
             assert!(report.acknowledged > 0, "{report}");
-            // The released version has neither gates nor returns.
-            let has_theatre = !["two_versions", "upgrade"].contains(&name);
+            // The first two releases lack the returns that the theatre uses.
+            let has_theatre = !matches!(release, Some("de4af26" | "f52b6d6e"));
             assert_eq!(
                 report.entered > 0 && report.returned > 0,
                 has_theatre,
@@ -121,6 +121,18 @@ fn the_released_version_serves_beside_this_one() {
 #[ignore = "upgrade: needs the programs of the releases"]
 fn a_released_cluster_is_upgraded_while_it_sells() {
     play_beside(Some("de4af26"), "upgrade");
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn d47903f1_serves_beside_this_version() {
+    play_beside(Some("d47903f1"), "two_versions");
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn d47903f1_is_upgraded_while_it_sells() {
+    play_beside(Some("d47903f1"), "upgrade");
 }
 
 /// Only in good order: a call that meets a node on its way out needs one retry and no more.

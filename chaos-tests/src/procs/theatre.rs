@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use domain::TicketNumber;
+use domain::{Feature, TicketNumber};
 use futures::future::join;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -15,13 +15,12 @@ use tools::load::venue;
 use tools::local::api::{Api, NewEvent, off};
 
 use super::Trouble;
-use super::cluster::Founded;
 use super::shop::Street;
 use super::stage::Stage;
 use crate::sim::verdict::tickets::{CENTS, PRICES, TicketBook, TicketsSeen};
 
 /// The log level from which on there are gates and returns.
-const LEVEL: u32 = 3;
+const LEVEL: u32 = Feature::Reversals.level();
 const SEATS: u32 = 3_000;
 /// Leaves seats side by side for the last visit.
 const VISITS_MAX: u32 = SEATS / 4;
@@ -41,14 +40,13 @@ struct Redeemed {
 }
 
 impl Theatre {
-    /// Opens the sale and sends its patron. Returns `None` where another version takes part, or the nodes have no gates.
+    /// Opens the sale and sends its patron. Returns `None` if the founders run a version that is too old.
     pub fn open(stage: &Stage, key: &str, seed: u64) -> Result<Option<Arc<Theatre>>, Trouble> {
         let (cluster, api) = (&stage.cluster, stage.cluster.api());
-        let has_gates = || {
-            api.upgrade()
-                .is_ok_and(|told| told.highest_log_level >= LEVEL)
-        };
-        if cluster.plan.founded == Founded::BySecondBinary || !has_gates() {
+        if !api
+            .upgrade()
+            .is_ok_and(|upgrade| upgrade.highest_log_level >= LEVEL)
+        {
             return Ok(None);
         }
         stage.wait("the founders raise the log level", |_| {

@@ -237,12 +237,22 @@ fn a_rollout_upgrades_the_second_release_and_takes_it_back() {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
-    let released = program_of("de4af26");
+    upgrade_roll_back_and_finish("de4af26", "0.1.0");
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn rollout_upgrades_d47903f1_and_rolls_back_until_the_upgrade_is_finished() {
+    upgrade_roll_back_and_finish("d47903f1", "0.3.0");
+}
+
+fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
+    let released = program_of(commit);
     let mut site = Site::start(&released);
     let shop = Shop::open(&site.local);
     for (program, version) in [
         (Path::new(THIS), VERSION),
-        (&released, "0.1.0"),
+        (&released, released_version),
         (Path::new(THIS), VERSION),
     ] {
         let done = site.roll(Some(program), &["--to", version]).unwrap();
@@ -252,9 +262,13 @@ fn a_rollout_upgrades_a_released_cluster_and_takes_it_back() {
     assert!(crate::admin::ask::until("the upgrade is finished", finish).finished);
     crate::admin::ask::until("the first node knows the new level", || {
         let nodes = crate::admin::ask::Asked::by(&site.local, "GET", "/v1/nodes");
-        (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"] == 3).then_some(())
+        (nodes.send_to(&site.local.nodes()[0].http_address).json()["log_level"]
+            == domain::Feature::HIGHEST_LEVEL)
+            .then_some(())
     });
-    let refused = site.roll(Some(&released), &["--to", "0.1.0"]).unwrap_err();
+    let refused = site
+        .roll(Some(&released), &["--to", released_version])
+        .unwrap_err();
     assert!(refused.contains("the upgrade was finished"), "{refused}");
     shop.close(&site.local);
 }

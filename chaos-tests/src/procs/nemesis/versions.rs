@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+use domain::Feature;
 use onsale_api::requests::Span;
 use serde_json::{Value, json};
 
@@ -119,10 +120,13 @@ impl Stage {
                 "the second binary knows all that this version writes: there is nothing to upgrade",
             ));
         }
-        let route = "orders/00000000-0000-7000-8000-000000000001/void";
-        let voided = api.post::<Value>(event, route, &json!({ "reason": "too early" }));
-        let mut answers = vec![("a cancellation without a refund", voided.err())];
-        if upgrade.log_level < 2 {
+        let mut answers = Vec::new();
+        if !Feature::Reversals.is_active_at(upgrade.log_level) {
+            let route = "orders/00000000-0000-7000-8000-000000000001/void";
+            let voided = api.post::<Value>(event, route, &json!({ "reason": "too early" }));
+            answers.push(("a cancellation without a refund", voided.err()));
+        }
+        if !Feature::BlockPurposes.is_active_at(upgrade.log_level) {
             answers.push(("a note", api.set_note(event, "too early").err()));
             let blocked = api.block_for(event, PURPOSE, vec![last_seat(0)]);
             answers.push(("a purpose", blocked.err()));
