@@ -370,11 +370,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn limit_of_zero_is_refused_unless_admission_is_paused() {
+    fn limit_of_zero_causes_a_warning_unless_admission_is_paused() {
         for field in ["per_minute", "max_active", "hold_ms"] {
             let body = json!({ "lobby_at": "2027-01-01", "opens_at": "2027-01-02", field: 0 });
-            let refused = from_value::<ArmQueue>(body).unwrap().into_domain().err();
-            assert!(refused.unwrap().detail.starts_with(field));
+            let settings = from_value::<ArmQueue>(body).unwrap();
+            assert!(settings.warning().unwrap().starts_with(field));
+            assert!(settings.into_domain().is_ok());
             for paused in [false, true] {
                 let body = json!({ "paused": paused, "closed": false, "hold_ms": 1, field: 0 });
                 assert_eq!(
