@@ -41,6 +41,7 @@ mod team;
 mod terms;
 mod till;
 mod top;
+mod upgrade;
 
 use std::sync::LazyLock;
 
