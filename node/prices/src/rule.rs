@@ -33,7 +33,8 @@ impl Known<'_> {
     /// gives any other amount as it is written.
     pub fn discount_amount(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<i64> {
         let amount = reader.amount(value, self.currency)?;
-        let result = "The list therefore calculates fees and discounts as onsale 0.2 did";
+        let result = "The whole list therefore calculates as onsale 0.2 did: for example, a bundle applies once in \
+                      an order, and free tickets pay fees. To avoid this, round the amount or lower `step`";
         if !reader.check_step(value, amount, self.currency, result) {
             self.is_in_steps.set(false);
         }

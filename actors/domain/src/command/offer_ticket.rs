@@ -161,7 +161,7 @@ impl Sale {
             .price;
         let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
         let beyond = paid.saturating_sub(price.total).min(markdown).max(0);
-        Some(by.list.chargeable(face.saturating_add(beyond)))
+        Some(self.chargeable(order.id, face.saturating_add(beyond)))
     }
 
     /// Returns what was paid for a ticket, without fees.
@@ -178,7 +178,7 @@ impl Sale {
         let funds = sum(self.funds(ticket.order).iter().map(|fund| fund.amount));
         paid.price = part_of(paid.price, funds, priced.price.total);
         if self.has(Feature::ChargeableAmounts) {
-            paid.price = priced.by.list.chargeable(paid.price);
+            paid.price = self.chargeable(ticket.order, paid.price);
         }
         Ok((priced, paid))
     }

@@ -95,9 +95,11 @@ impl List {
             Percent { .. } | Cheapest { .. } => 0,
         });
         let fees = self.fees.iter().map(|fee| fee.amount);
-        fees.chain(of_rules)
-            .chain([self.terms.floor()])
-            .any(|amount| self.chargeable(amount) != amount)
+        self.terms.step > 1
+            && fees
+                .chain(of_rules)
+                .chain([self.terms.floor()])
+                .any(|amount| self.chargeable(amount) != amount)
     }
 
     /// Rounds down to an amount that can be charged.

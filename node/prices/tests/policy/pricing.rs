@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use domain::after_sale::Deal;
 use domain::command::Command;
 use domain::ids::{BuyerId, ChannelId};
 use domain::price::{PurchaseOptions, Spot, TicketChoice, Word};
@@ -274,5 +275,32 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
             [0, 1].map(|place| shop.give_back(order, &[place]).unwrap()),
             expected
         );
+    }
+}
+
+#[test]
+fn amounts_off_the_step_lose_nothing_in_returns_exchanges_and_resale() {
+    let policy = "handover = 'face_value'
+returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
+    for (terms, face, paid) in [
+        ("fee = { name = 'a', amount = 0.75 }", 10_000, 10_075),
+        (
+            "rule = { id = 'a', kind = 'amount', off = 2.50 }",
+            9_750,
+            9_750,
+        ),
+    ] {
+        let mut shop = Shop::at_level(NEWEST, &format!("{HEAD}step = 1\n{terms}"), policy);
+        let [returned, old] = [(); 2].map(|()| shop.buy(1, ""));
+        assert_eq!(shop.give_back(returned, &[0]), Ok(paid - 100), "{terms}");
+
+        let resale = shop
+            .sale
+            .quote_resale((old, 0), None, PARTNER, shop.sale.now_ms());
+        assert_eq!(resale.unwrap().price, face, "{terms}");
+
+        let places = vec![0];
+        let new = shop.deal(Deal::Exchange { old, places }, 0).unwrap();
+        assert_eq!(shop.sale.payment(new).unwrap().money.amount, 200, "{terms}");
     }
 }

@@ -108,11 +108,10 @@ impl Shop {
             now_ms: START_MS - 60 * DAY_MS,
             asked: 0,
         };
-        let mut list = prices::PriceList::read(prices, moment).unwrap().list;
-        list.terms
-            .set_corrected(shop.sale.has(Feature::CorrectedPrices));
+        let mut read = prices::PriceList::read(prices, moment).unwrap();
+        read.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
         shop.ask(Command::SetPrices(Arc::new(domain::PriceList {
-            list,
+            list: read.list,
             source: String::new(),
         })))
         .unwrap();

@@ -234,7 +234,7 @@ impl RefundTier {
     /// Returns what this tier would refund for a whole new order at a price.
     pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
         let rounded = |part: i64, whole: i64| {
-            if part < whole {
+            if part < whole && !list.has_off_step_amount() {
                 list.chargeable(part)
             } else {
                 whole

@@ -99,14 +99,6 @@ impl Sale {
             .rest(whole, (order.channel, buyer), stays, &self.add_ons())
     }
 
-    /// Returns whether the order's total may be a multiple of the step only by chance, as with two fees of 1.50.
-    fn keeps_exact_amounts(&self, order: OrderId) -> bool {
-        self.has(Feature::OffStepAmounts)
-            && self
-                .listed_price_of_order(order)
-                .is_some_and(|priced| priced.by.list.has_off_step_amount())
-    }
-
     /// Returns the funds that an order does not need for the `rest` of its tickets, and their shares.
     pub(super) fn worth_beyond(
         &self,
@@ -121,7 +113,7 @@ impl Sale {
             let shares = self.shares_beyond_at_level_2(order, rest, sections);
             return (funds.saturating_sub(stays), shares);
         }
-        if self.chargeable(order, funds) == funds && !self.keeps_exact_amounts(order) {
+        if self.chargeable(order, funds) == funds {
             stays = self.chargeable(order, stays);
         }
         // The platform does not fund the discount of a ticket that has left, even if some of its price is kept.

@@ -243,9 +243,12 @@ impl Sale {
         }
     }
 
-    /// Rounds an amount down to the step of an order's price list.
+    /// Rounds an amount down to the step of an order's price list, unless that list itself charges amounts off its step.
     pub(crate) fn chargeable(&self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
+            .filter(|priced| {
+                !(self.has(Feature::OffStepAmounts) && priced.by.list.has_off_step_amount())
+            })
             .map_or(amount, |priced| priced.by.list.chargeable(amount))
     }
 }
