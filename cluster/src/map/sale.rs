@@ -164,7 +164,7 @@ impl Map {
         Ok(())
     }
 
-    /// Exempts the running sales from the default end that comes with schedules. Nobody could have given them an end.
+    /// Exempts the existing events from the default end that comes with schedules. Nobody could have given them an end.
     pub(super) fn keep_sales_open_ended(&mut self) {
         for sale in self.sales.values_mut() {
             sale.details.open_ended = sale.state == SaleState::Opened;

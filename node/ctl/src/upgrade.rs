@@ -1,5 +1,7 @@
 //! `onsale ctl upgrade`: the progress of an upgrade, and what finishing it changes.
 
+use std::collections::BTreeMap;
+
 use anyhow::Context as _;
 use onsale_api::responses::{AffectedEvent, UpgradeReport};
 use serde_json::json;
@@ -28,22 +30,47 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Shown> {
     Shown::new(&report, text)
 }
 
-/// Lists each event with its changes. Events with the same changes share one list.
+/// Lists each change once, below the events that it affects. Rare changes come first, so that they are not overlooked.
 fn changes(events: &[AffectedEvent]) -> String {
-    let mut events = Vec::from_iter(events);
-    events.sort_by_key(|event| (event.examined, &event.changes));
-    let mut text = String::new();
-    for alike in events.chunk_by(|a, b| (a.examined, &a.changes) == (b.examined, &b.changes)) {
-        text.push('\n');
-        for event in alike {
-            text += &format!("\n{} (event {})", event.name, event.event_id);
-        }
-        if !alike[0].examined {
-            text += "\n  Not examined, because the sale is frozen or no replica responded in time. These changes may apply:";
-        }
-        for change in &alike[0].changes {
-            text += &format!("\n  - {}", change.description);
+    let mut by_change: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for event in events {
+        let doubt = if event.examined { "" } else { ", not examined" };
+        for change in &event.changes {
+            let name = format!("{} (event {}{doubt})", event.name, event.event_id);
+            by_change.entry(&change.description).or_default().push(name);
         }
     }
+    let mut changes = Vec::from_iter(&by_change);
+    changes.sort_by_key(|&(_, names)| (names.len(), names));
+    let mut text = String::new();
+    for alike in changes.chunk_by(|a, b| a.1 == b.1) {
+        text += &format!("\n\n{}:", alike[0].1.join(", "));
+        for (description, _) in alike {
+            text += &format!("\n  - {description}");
+        }
+    }
+    if events.iter().any(|event| !event.examined) {
+        text += "\n\nAn event is not examined if its sale is frozen or no replica responds in time. It is listed with \
+                 every change that may apply.";
+    }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_change_is_listed_once_and_the_rarest_first() {
+        let [a, b, c] = ["A", "B", "C"].map(|it| json!({ "feature": it, "description": it }));
+        let events = json!([
+            { "event_id": 1, "name": "Play", "examined": true, "changes": [a, b] },
+            { "event_id": 2, "name": "Fair", "examined": true, "changes": [a, b, c] },
+        ]);
+        let events: Vec<AffectedEvent> = serde_json::from_value(events).unwrap();
+        assert_eq!(
+            changes(&events),
+            "\n\nFair (event 2):\n  - C\n\nPlay (event 1), Fair (event 2):\n  - A\n  - B"
+        );
+    }
 }

@@ -1,6 +1,6 @@
 //! Says for each feature which existing events behave differently once it is active.
 
-use cluster::map::{SaleEntry, SaleState};
+use cluster::map::SaleEntry;
 use domain::policy::TransferPolicy;
 use domain::rejection::Phase;
 use domain::venue::{Attributes, SeatPlan, SectionPlan};
@@ -48,10 +48,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         Schedules => vec![
             ("Unlike a new event, it does not end a day after its start. Its sale, returns and resale continue until \
               you set `ends_at`.",
-             |sale, entry| entry.state == SaleState::Opened && lacks_end(sale, entry)),
-            ("The sale is closed, so the event ends a day after its start, and so do returns without refund tiers. \
-              Set `ends_at` if it lasts longer.",
-             |sale, entry| entry.state == SaleState::Closed && lacks_end(sale, entry)),
+             |sale, entry| sells(sale) && lacks_end(sale, entry)),
             ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
         ],
         SalesGuard => vec![
