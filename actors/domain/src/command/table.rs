@@ -99,7 +99,7 @@ commands! {
     // `RemoveVisitor` of a partner that is named.
     48 RemoveVisitorOf "remove_visitor" Operator Neither Remembered Other 2;
     49 SetPrices "set_prices" Operator Frees Remembered Other 2;
-    // Asked for by the node of whoever wants the event's first ticket.
+    // Sent by the node that issues the event's first ticket.
     50 SetTicketSecret "set_ticket_secret" Operator Neither Remembered Other 2;
     51 RefundCharge "refund_charge" Operator Neither Remembered Other 2;
     60 JoinRoom "join_room" Partner Neither Repeated Join 1;
