@@ -13,6 +13,7 @@ mod buyer;
 mod disasters;
 mod fleet;
 mod maintenance;
+mod network;
 mod purchase;
 mod shop;
 

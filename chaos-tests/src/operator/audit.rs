@@ -6,7 +6,8 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::Operator;
-use super::fleet::{Fleet, MACHINES};
+use super::fleet::Fleet;
+use super::network::MACHINES;
 use super::purchase::{Fact, Purchase};
 use super::shop::Shop;
 

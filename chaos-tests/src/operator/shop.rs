@@ -24,7 +24,8 @@ use tools::load::unary::{self, Verdict};
 use tools::load::{Line, venue};
 use tools::local::api::{Api, NewEvent};
 
-use super::fleet::{Fleet, KEY, MACHINES, Network};
+use super::fleet::Fleet;
+use super::network::{KEY, MACHINES, Network};
 use super::purchase::{Fact, Purchase, Ticket};
 use super::{PATIENCE, until};
 
