@@ -54,6 +54,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
+/// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
+const ADDED_AFTER_0_3: [&str; 2] = ["AnnounceShop", "ProbeSales"];
+
 /// Writes down which rpcs partners may call: an array of `Method`, the place of each in it, and its `Rpc`.
 fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     let files = descriptors.file.iter();
@@ -63,9 +66,12 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
         let methods = service.method.iter();
         methods.map(|method| (service.name(), method))
     });
+    let (added, released): (Vec<_>, Vec<_>) =
+        methods.partition(|(_, method)| ADDED_AFTER_0_3.contains(&method.name()));
+    let released_count = released.len();
     let (mut rows, mut places, mut count) = (String::new(), String::new(), 0);
     let mut requests = String::new();
-    for (service, method) in methods {
+    for (service, method) in released.into_iter().chain(added) {
         let (name, is_stream) = (method.name(), method.server_streaming());
         let path = format!("/onsale.channel.v1.{service}/{name}");
         let label = snake_case(name);
@@ -81,8 +87,11 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     }
     format!(
         "/// What partners may call.
-        pub const PARTNER_METHODS: [Method; {count}] = [{rows}];
-        /// Places in `PARTNER_METHODS`.
+        #[doc(hidden)]
+        pub const ALL_PARTNER_METHODS: [Method; {count}] = [{rows}];
+        /// The partner rpcs of release 0.3.
+        pub const PARTNER_METHODS: [Method; {released_count}] = *ALL_PARTNER_METHODS.first_chunk().unwrap();
+        /// Indices in `PARTNER_METHODS`. Those of later rpcs lie beyond its end.
         pub mod partner_method {{ {places} }}
         {requests}"
     )

@@ -17,6 +17,7 @@ mod in_flight;
 mod journal;
 mod message;
 mod owner;
+mod probe;
 mod reads;
 mod refuse;
 mod stats;

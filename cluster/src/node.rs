@@ -187,6 +187,12 @@ impl Cluster {
         self.inner.check.standings()
     }
 
+    /// Returns whether the groups that this node leads refuse commands for lack of disk space.
+    #[doc(hidden)]
+    pub fn is_disk_full(&self) -> bool {
+        self.inner.log.is_full()
+    }
+
     /// The groups whose replica here was stopped because it differed from the others.
     pub fn stopped_groups(&self) -> Vec<GroupId> {
         let standings = self.standings().into_iter();

@@ -51,7 +51,7 @@ pub struct Method {
 pub trait Rpc: prost::Message + 'static {
     /// The message that the rpc returns or streams.
     type Response: prost::Message + Default + 'static;
-    /// The rpc's index in [`PARTNER_METHODS`].
+    /// The rpc's index in [`PARTNER_METHODS`], or beyond its end if it was added after release 0.3.
     const METHOD: usize;
 }
 

@@ -112,6 +112,7 @@ messages! {
     68 GetOfferRequest => query::<pb::GetOfferRequest>;
     69 FinishTestPaymentRequest => query::<pb::FinishTestPaymentRequest>;
     70 AbandonPaymentRequest => query::<pb::AbandonPaymentRequest>;
+    71 ProbeSalesRequest => query::<pb::ProbeSalesRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

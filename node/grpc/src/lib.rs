@@ -27,6 +27,7 @@ mod payments;
 pub mod policy;
 mod prices;
 mod privacy;
+mod probe;
 mod profile;
 mod reads;
 mod reasons;
@@ -83,6 +84,7 @@ pub struct Partners {
     door: Authenticator,
     limit: Arc<RateLimit<PartnerId>>,
     reports: Arc<RateLimit<PartnerId>>,
+    probes: Arc<RateLimit<PartnerId>>,
     /// How fast calls in sessions are refused.
     refusals: Arc<RateLimit<PartnerId>>,
     joins: Arc<Joins>,
@@ -118,6 +120,7 @@ impl Partners {
             limit: Arc::new(RateLimit::per_second(config.calls_per_s)),
             reports: Arc::new(RateLimit::per_second(config.reports_per_s)),
             refusals: Arc::new(RateLimit::per_second(config.refusals_per_s)),
+            probes: Arc::new(RateLimit::per_second(probe::CALLS_PER_S)),
             joins: Arc::new(Joins::new(config.joins)),
             shedder: Arc::new(Shedder::new(gateway.clone())),
             risk: Arc::new(Rules::new(config.risk)),

@@ -10,10 +10,10 @@ use prometheus::{
     register_int_counter_with_registry, register_int_gauge_vec_with_registry,
     register_int_gauge_with_registry,
 };
-use proto::{PARTNER_METHODS, partner_method};
+use proto::{ALL_PARTNER_METHODS as PARTNER_METHODS, partner_method};
 use tonic::Code;
 
-use crate::policy::{POLICIES, Policy};
+use crate::policy::{ALL_POLICIES, Policy};
 
 /// Calls of health checks, and all that nobody offers.
 const HEALTH_PATH: &str = "/grpc.health.v1.Health/Check";
@@ -47,7 +47,8 @@ const SECONDS: [f64; 12] = [
 ];
 
 /// Services and rpcs that many nodes never serve. Their durations, 15 series a method, appear with the first call.
-const RARE_SERVICES: [&str; 6] = [
+const RARE_SERVICES: [&str; 7] = [
+    "/onsale.channel.v1.SalesService/ProbeSales",
     "/onsale.channel.v1.CatalogueService/GetOffer",
     "/onsale.channel.v1.CatalogueService/GetFlags",
     "/onsale.channel.v1.CatalogueService/GetProfile",
@@ -83,7 +84,7 @@ impl Method {
 
     /// Returns `None` for health, reflection and unknown methods, which need no key.
     pub fn policy(self) -> Option<Policy> {
-        POLICIES.get(self.0).copied()
+        ALL_POLICIES.get(self.0).copied()
     }
 
     /// Of the partners' services.

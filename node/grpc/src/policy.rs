@@ -5,7 +5,7 @@ use onsale_api::shedding::Class;
 use onsale_api::shedding::Class::{Browsing, Holds, Payments, Polls, Watching};
 use onsale_auth::role::Right;
 use proto::channel::v1::session_call::Call;
-use proto::{PARTNER_METHODS, partner_method as rpc};
+use proto::{ALL_PARTNER_METHODS, PARTNER_METHODS, partner_method as rpc};
 
 /// The conditions for calling an rpc.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,6 +70,7 @@ const fn row(method: usize) -> Policy {
         rpc::CANCEL_ORDER => (Right::Sell, Scope::Event, CORE),
         rpc::GET_HOLD => (Right::Sell, Scope::Event, CORE),
         rpc::GET_ORDER => (Right::Sell, Scope::Event, CORE),
+        rpc::PROBE_SALES => (Right::Sell, Scope::Listing, CORE),
         rpc::WATCH_ORDERS => (Right::Sell, Scope::Event, Some(Watching)),
         rpc::GET_SEATS => (Right::Sell, Scope::Event, Some(Watching)),
         rpc::GET_INVENTORY => (Right::Sell, Scope::Event, Some(Watching)),
@@ -113,15 +114,21 @@ const fn row(method: usize) -> Policy {
 }
 
 /// The policies in the sequence of `PARTNER_METHODS`, worked out by the compiler.
-pub static POLICIES: [Policy; PARTNER_METHODS.len()] = {
-    let mut policies = [row(0); PARTNER_METHODS.len()];
+pub static POLICIES: [Policy; PARTNER_METHODS.len()] = rows();
+
+/// Also has the rpcs that were added after release 0.3.
+#[doc(hidden)]
+pub static ALL_POLICIES: [Policy; ALL_PARTNER_METHODS.len()] = rows();
+
+const fn rows<const N: usize>() -> [Policy; N] {
+    let mut policies = [row(0); N];
     let mut method = 1;
     while method < policies.len() {
         policies[method] = row(method);
         method += 1;
     }
     policies
-};
+}
 
 /// Returns the class of a packed call: that of its rpc.
 pub(crate) fn class_of_packed(kind: CommandKind) -> Option<Class> {

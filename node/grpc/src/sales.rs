@@ -22,8 +22,8 @@ use proto::channel::v1::{
     CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse,
     ConfirmHoldRequest, ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest,
     GetHoldResponse, GetOrderRequest, GetOrderResponse, NamedSeats, PlaceHoldRequest,
-    PlaceHoldResponse, Price, ReleaseHoldRequest, ReleaseHoldResponse, ReleaseSeatsRequest,
-    ReleaseSeatsResponse, WatchOrdersRequest,
+    PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse, ReleaseHoldRequest,
+    ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -203,6 +203,15 @@ impl SalesService for Sales {
             log_index,
             price,
         }))
+    }
+
+    async fn probe_sales(
+        &self,
+        request: Request<ProbeSalesRequest>,
+    ) -> Result<Response<ProbeSalesResponse>, Status> {
+        let key = read_id("idempotency_key", &request.get_ref().idempotency_key)?;
+        crate::probe::run(&self.entrance, &request, key).await?;
+        Ok(Response::new(ProbeSalesResponse {}))
     }
 
     async fn change_hold(

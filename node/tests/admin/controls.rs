@@ -117,7 +117,7 @@ impl Shop {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let mut methods = proto::PARTNER_METHODS.into_iter();
+        let mut methods = proto::ALL_PARTNER_METHODS.into_iter();
         let path = methods.find(|method| method.label == label).unwrap().path;
         let keyed = InterceptedService::new(self.channel.clone(), self.key.clone());
         self.runtime.block_on(async {

@@ -158,6 +158,20 @@ impl Sale {
         Some(Order::of(id, bill, sold))
     }
 
+    /// Returns why a new idempotency key would be rejected at `now_ms`.
+    #[doc(hidden)]
+    pub fn key_rejection(
+        &self,
+        partner: PartnerId,
+        key: IdempotencyKey,
+        now_ms: u64,
+    ) -> Option<Rejection> {
+        match self.memory.recall(partner, key, 0, now_ms) {
+            crate::idempotency::Recall::Refused(rejection) => Some(rejection),
+            _ => None,
+        }
+    }
+
     /// Whether a request with this key was decided and its outcome is still known.
     pub fn remembers(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
         self.memory.is_found(partner, key)

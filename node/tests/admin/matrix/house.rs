@@ -190,7 +190,7 @@ impl House {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let method = proto::PARTNER_METHODS
+        let method = proto::ALL_PARTNER_METHODS
             .into_iter()
             .find(|method| method.label == label);
         let method = method.expect("is an rpc");

@@ -1,6 +1,6 @@
 //! The partners' rpcs as rows of the matrix, each with a request that succeeds.
 
-use onsale_grpc::policy::{POLICIES, Policy, Scope};
+use onsale_grpc::policy::{ALL_POLICIES, Policy, Scope};
 use proto::channel::v1 as pb;
 use tonic::Code;
 use tonic_types::StatusExt as _;
@@ -15,7 +15,7 @@ struct Rpc {
 }
 
 pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let rpcs = proto::PARTNER_METHODS.into_iter().zip(POLICIES);
+    let rpcs = proto::ALL_PARTNER_METHODS.into_iter().zip(ALL_POLICIES);
     rpcs.map(|(method, policy)| Box::new(Rpc { method, policy }) as _)
 }
 
@@ -250,6 +250,10 @@ impl Row for Rpc {
             "get_order_details" => of_event!(GetOrderDetailsRequest, order_id: order()),
             "send_link" => {
                 of_event!(SendLinkRequest, idempotency_key: id(), mail: format!("{event_id}@example.org"), url: "https://shop.example".into(), valid_minutes: 15)
+            }
+            "probe_sales" => {
+                let idempotency_key = id();
+                sending(house, label, pb::ProbeSalesRequest { idempotency_key })
             }
             "get_erasure" => {
                 let receipt = "1.1".into();

@@ -1,0 +1,31 @@
+//! Judges an idempotency key as that of a command would be, without a log entry.
+
+use domain::ids::{IdempotencyKey, PartnerId};
+use domain::rejection::Rejection;
+
+use super::handle::SaleHandle;
+use super::owner::Owner;
+
+impl SaleHandle {
+    /// Returns why this replica would reject a new key. An archived sale is not loaded, and rejects none.
+    #[doc(hidden)]
+    pub async fn key_rejection(
+        &self,
+        partner: PartnerId,
+        key: IdempotencyKey,
+    ) -> Option<Rejection> {
+        let judge = move |owner: &mut Owner| {
+            // This comes first, so that a probe's key never confirms a provisional clock.
+            let now_ms = owner.now_ms();
+            if let Some(rejection) = owner.live().ok()?.key_rejection(partner, key, now_ms) {
+                return Some(rejection);
+            }
+            // No attempt is in flight whose retry would need the raised limit.
+            let limit_ms = owner.keys_until_ms;
+            let is_ahead = owner.is_ahead(partner, key);
+            owner.keys_until_ms = limit_ms;
+            is_ahead.then_some(Rejection::KeyFromFuture)
+        };
+        self.glance(judge).await.ok()?
+    }
+}
