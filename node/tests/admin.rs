@@ -35,6 +35,7 @@ mod rollout;
 mod series;
 mod session;
 mod settlement;
+mod shop_health;
 mod shop_hosting;
 mod sites;
 mod team;

@@ -22,6 +22,7 @@ pub use holding::{Selection, held_seats, hold, place};
 pub use limits::with_codes;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 
+use crate::metrics::{Outcome, Step};
 use crate::prelude::*;
 use basket::Basket;
 use details::{Details, Problems};
@@ -39,7 +40,15 @@ async fn show(cx: Context) -> Reply {
 }
 
 async fn render(cx: &Context, basket: &Basket, problems: &Problems) -> Reply {
-    match state::read(cx, basket).await? {
+    let state = state::read(cx, basket).await;
+    match &state {
+        _ if cx.is_post() => {}
+        Ok(State::Held(held)) if held.hold.open_payment.is_some() => {}
+        Ok(State::Held(_)) | Err(_) => cx.metrics().count_step(Step::Checkout, Outcome::of(&state)),
+        Ok(State::Ordered(_)) => cx.metrics().count_step(Step::Confirmation, Outcome::Ok),
+        Ok(_) => {}
+    }
+    match state? {
         State::Held(held) => match &held.hold.open_payment {
             Some(open) if state::is_pending(&held.hold) => {
                 pending::show(cx, basket, &held, open, problems).await
@@ -132,7 +141,16 @@ async fn act(
                 "pay" if shown != held.due() => Ok(Some(format!("{url}?was={shown}"))),
                 _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
                 "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
-                "pay" => payment::start(cx, basket, &held, problems).await,
+                "pay" => {
+                    let started = payment::start(cx, basket, &held, problems).await;
+                    let outcome = if problems.is_empty() {
+                        Outcome::of(&started)
+                    } else {
+                        Outcome::Refused
+                    };
+                    cx.metrics().count_step(Step::Payment, outcome);
+                    started
+                }
                 _ => Ok(None),
             };
         }

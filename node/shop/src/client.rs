@@ -72,6 +72,10 @@ impl Client {
         })
     }
 
+    pub fn metrics(&self) -> &Metrics {
+        &self.nodes[0].metrics
+    }
+
     /// Makes a unary call, and repeats the same bytes while the engine gives no decision.
     pub fn call(&self, method: usize, request: Bytes) -> BoxFuture<'_, Result<Bytes, Refusal>> {
         Box::pin(async move {
@@ -141,7 +145,7 @@ impl Node {
     }
 
     async fn send(&self, method: usize, requests: Requests) -> Result<Streaming<Bytes>, Status> {
-        let method = proto::PARTNER_METHODS[method];
+        let method = proto::ALL_PARTNER_METHODS[method];
         self.metrics.count_call(method.label);
         let mut request = tonic::Request::new(requests);
         request

@@ -24,6 +24,7 @@ mod error;
 mod error_page;
 mod form;
 mod format;
+mod health;
 mod kinds;
 mod language;
 mod legal;
@@ -38,6 +39,7 @@ mod picker;
 mod plan;
 mod prelude;
 mod preview;
+mod probe;
 mod queue;
 mod response;
 mod routes;
@@ -46,6 +48,7 @@ mod seats;
 mod server;
 mod shop;
 mod sign_in;
+mod starting;
 mod template;
 mod terms;
 mod timetable;
@@ -57,6 +60,8 @@ pub use config::Config;
 pub use listener::{Connection, Handshake};
 pub use preview::preview_path;
 pub use server::Server;
+#[doc(hidden)]
+pub use starting::Starting;
 
 const LOG_TARGET: &str = "onsale::shop";
 

@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::server::Server;
 use crate::shop::Shop;
-use crate::{LOG_TARGET, address};
+use crate::{LOG_TARGET, address, probe};
 
 const CONNECTIONS_PER_CLIENT: u32 = 256;
 const HEAD_BYTES_MAX: usize = 32 << 10;
@@ -51,6 +51,7 @@ impl Server {
         let server = self.clone();
         Box::pin(async move {
             let _tasks = StopOnDrop(server.shop().clone());
+            server.shop().spawn(probe::run(server.shop().clone()));
             let (running, stopping) = watch::channel(());
             let mut connections = JoinSet::new();
             loop {

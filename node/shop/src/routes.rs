@@ -5,6 +5,7 @@ use futures::future::BoxFuture;
 
 use crate::context::Context;
 use crate::language::Language;
+use crate::metrics::RouteSeries;
 use crate::response::Reply;
 
 #[derive(Default)]
@@ -14,6 +15,8 @@ pub struct Route {
     /// Stands for the path in logs, because a path may contain a token.
     pub pattern: &'static str,
     pub kind: Kind,
+    /// Its position in [`Routes::series`].
+    pub index: usize,
     pub handler: Box<dyn Fn(Context) -> BoxFuture<'static, Reply> + Send + Sync>,
     segments: Vec<&'static str>,
 }
@@ -58,9 +61,23 @@ impl Routes {
         self.0.push(Route {
             pattern,
             kind,
+            index: self.0.len(),
             handler: Box::new(move |cx| handler(cx).boxed()),
             segments: segments(pattern.trim_start_matches('^')),
         });
+    }
+
+    /// Returns new metric series for all routes.
+    pub fn series(&self) -> Vec<RouteSeries> {
+        let series = self.0.iter().map(|route| {
+            let method = if route.kind == Kind::Post {
+                "POST"
+            } else {
+                "GET"
+            };
+            RouteSeries::new(method, route.pattern.trim_start_matches('^'))
+        });
+        series.collect()
     }
 
     /// Returns the matching route with the fewest parameters.

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, LazyLock, Once};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::FutureExt as _;
@@ -17,12 +17,14 @@ use crate::cache::{Cache, Value};
 use crate::config::Config;
 use crate::context::{Context, Request};
 use crate::error::{Error, Refusal};
+use crate::health::ONLY_IF_SELLING;
 use crate::language::Language;
 use crate::limit::Limit;
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, RouteSeries};
 use crate::response::{HttpResponse, Public, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::Shop;
+use crate::starting::Starting;
 use crate::{LOG_TARGET, address, assets, error_page};
 
 const CACHE_BYTES: usize = 32 << 20;
@@ -56,22 +58,33 @@ struct Shared {
     posts: Arc<Semaphore>,
     proxy_warning: Once,
     metrics: Arc<Metrics>,
+    series: Vec<RouteSeries>,
+    unrouted: RouteSeries,
+}
+
+/// A value of the page cache. It names its route, so that a hit is counted without routing.
+struct CachedPage {
+    route: usize,
+    page: Public,
 }
 
 impl Server {
     /// Creates an instance without contacting a node. The error says which setting is unusable.
     pub fn new(config: Config, registry: &prometheus::Registry) -> Result<Server, String> {
-        Server::with_routes(config, registry, &ROUTES)
+        Server::start(config, Starting::new(registry)?)
+    }
+
+    /// Creates an instance whose metrics are already registered.
+    #[doc(hidden)]
+    pub fn start(config: Config, starting: Starting) -> Result<Server, String> {
+        Server::with_routes(config, starting, &ROUTES)
     }
 
     fn with_routes(
         config: Config,
-        registry: &prometheus::Registry,
+        Starting(metrics): Starting,
         routes: &'static LazyLock<Routes>,
     ) -> Result<Server, String> {
-        let metrics = Metrics::new(registry)
-            .map_err(|error| format!("cannot register the shop's metrics: {error}"))?;
-        let metrics = Arc::new(metrics);
         Ok(Server(Arc::new(Shared {
             posts: Arc::new(Semaphore::new(
                 config.connections_max.min(Semaphore::MAX_PERMITS),
@@ -79,6 +92,8 @@ impl Server {
             shop: Shop::new(config, metrics.clone())?,
             pages: Cache::new(CACHE_BYTES),
             proxy_warning: Once::new(),
+            series: routes.series(),
+            unrouted: RouteSeries::other(),
             routes,
             metrics,
         })))
@@ -94,18 +109,48 @@ impl Server {
         peer: IpAddr,
     ) -> HttpResponse {
         let (head, body) = request.into_parts();
-        let response = match is_read(&head)
-            .then(|| self.0.pages.fresh(target(&head)))
-            .flatten()
+        if let Some(response) = self.sales_health(&head) {
+            return response.send_private(&head.headers, &[]);
+        }
+        let (series, response) = if is_read(&head)
+            && let Some(Ok(value)) = self.0.pages.fresh(target(&head))
         {
-            Some(Ok(page)) => send(&page, &head),
-            _ => self.dispatch(head, body, peer).boxed().await,
+            let CachedPage { route, page } = cached(&value);
+            (&self.0.series[*route], page.send(&head.headers))
+        } else {
+            let routes: &'static Routes = self.0.routes;
+            let route = routes.find(head.uri.path(), head.method == Method::POST);
+            let series = route.map_or(&self.0.unrouted, |route| &self.0.series[route.index]);
+            let began = Instant::now();
+            let response = self.dispatch(route, head, body, peer).boxed().await;
+            self.0.metrics.observe_latency(series, began.elapsed());
+            (series, response)
         };
-        self.0.metrics.count_response(response.status().as_u16());
+        self.0
+            .metrics
+            .count_response(series, response.status().as_u16());
         response
     }
 
-    async fn dispatch(&self, mut head: Parts, body: Incoming, peer: IpAddr) -> HttpResponse {
+    /// Tells a proxy whether this instance can sell. Buyers do not see these responses, so they are not counted.
+    fn sales_health(&self, head: &Parts) -> Option<Response> {
+        let is_check = head.uri.path() == "/healthz/sales";
+        let (status, text) = match self.0.metrics.problem() {
+            Some(problem) if head.headers.contains_key(ONLY_IF_SELLING) => (502, problem.text()),
+            Some(problem) if is_check => (503, problem.text()),
+            None if is_check => (200, "ok\n".to_owned()),
+            _ => return None,
+        };
+        Some(Response::new("text/plain", text).status(status))
+    }
+
+    async fn dispatch(
+        &self,
+        route: Option<&'static Route>,
+        mut head: Parts,
+        body: Incoming,
+        peer: IpAddr,
+    ) -> HttpResponse {
         let is_post = head.method == Method::POST;
         if !is_post && !is_read(&head) {
             let response = Response::default()
@@ -113,8 +158,6 @@ impl Server {
                 .header("allow", "GET, HEAD, POST");
             return response.send_private(&head.headers, &[]);
         }
-        let routes: &'static Routes = self.0.routes;
-        let route = routes.find(head.uri.path(), is_post);
         if let Some(route) = route
             && matches!(route.kind, Kind::Public { .. })
         {
@@ -134,10 +177,10 @@ impl Server {
         );
         let reply = match (route, body) {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
-            (None, _) => nearest_page(&cx, routes),
+            (None, _) => nearest_page(&cx, self.0.routes),
             (Some(route), _) => match route.kind {
                 Kind::Public { ttl_s } => match self.public(&cx, &head, route, ttl_s).await {
-                    Ok(page) => return send(&page, &head),
+                    Ok(value) => return cached(&value).page.send(&head.headers),
                     Err(error) => Err(error),
                 },
                 Kind::Private => private(&cx, route).await,
@@ -212,11 +255,12 @@ impl Server {
                 .await?
                 .into_public(ttl_s);
             let bytes = page.bytes();
-            Ok::<_, Error>((Arc::new(page) as Value, bytes))
+            let route = route.index;
+            Ok::<_, Error>((Arc::new(CachedPage { route, page }) as Value, bytes))
         });
         let (pages, key) = (&self.0.pages, target(head));
         let page = pages.get(key, Duration::from_secs(ttl_s), load).await?;
-        if page.downcast_ref().is_some_and(Public::is_short_lived) {
+        if cached(&page).page.is_short_lived() {
             pages.shorten(key, Duration::from_secs(1));
         }
         Ok(page)
@@ -326,9 +370,8 @@ fn target(head: &Parts) -> &str {
         .map_or("/", |target| target.as_str())
 }
 
-fn send(page: &Value, head: &Parts) -> HttpResponse {
-    let page: &Public = page.downcast_ref().expect("this cache holds only pages");
-    page.send(&head.headers)
+fn cached(value: &Value) -> &CachedPage {
+    value.downcast_ref().expect("this cache holds only pages")
 }
 
 #[cfg(test)]

@@ -56,6 +56,10 @@ impl Shop {
         &self.0.config
     }
 
+    pub fn metrics(&self) -> &Metrics {
+        self.0.client.metrics()
+    }
+
     /// Returns the public URL without a trailing slash.
     pub fn origin(&self) -> &str {
         self.0.config.public_url.trim_end_matches('/')

@@ -13,11 +13,11 @@ use cluster::Cluster;
 use cluster::components::{Accepted, Io};
 use futures::FutureExt as _;
 use onsale_admin::{Admin, ShopLinks};
-use onsale_shop::{Connection, Handshake, Server};
+use onsale_shop::{Connection, Handshake, Server, Starting};
 use prometheus::Registry;
 use tls::{Listener, Tls};
 use tokio::io::unix::AsyncFd;
-use tokio::io::{AsyncWriteExt as _, Interest};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
@@ -36,10 +36,6 @@ const BUFFER_BYTES: usize = 256 << 10;
 const QUIET_ATTEMPTS: u32 = 8;
 const SHORT_PAUSE: Duration = Duration::from_millis(250);
 const LONG_PAUSE: Duration = Duration::from_secs(10);
-
-const UNAVAILABLE: &[u8] =
-    b"HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
-    The shop is not available yet. If you operate it, see the node's log for the reason.\n";
 
 /// The parts of a node that its shop uses.
 pub struct Node {
@@ -126,6 +122,7 @@ impl Node {
             listener = idle.into_inner();
         }
         let listener = tokio::net::TcpListener::from_std(listener)?;
+        let starting = Starting::new(&self.registry).map_err(anyhow::Error::msg)?;
         let mut attempts = 0;
         while let Err(error) = self.add_credentials(&mut settings).await {
             attempts += 1;
@@ -133,14 +130,15 @@ impl Node {
                 sleep(SHORT_PAUSE).await;
             } else {
                 tracing::warn!(target: LOG_TARGET, %error, "cannot start the shop yet; retrying");
-                _ = timeout(LONG_PAUSE, self.refuse_visitors(&listener)).await;
+                starting.fail();
+                _ = timeout(LONG_PAUSE, self.refuse_visitors(&listener, &starting)).await;
             }
         }
         for _ in 0..CONNECTIONS {
             settings.nodes.push(channel("localhost", self.dial())?);
         }
         super::limit_connections(&mut settings);
-        let server = Server::new(settings, &self.registry).map_err(anyhow::Error::msg)?;
+        let server = Server::start(settings, starting).map_err(anyhow::Error::msg)?;
         let mut leaving = self.leaving.clone();
         let stop = async move { _ = leaving.wait_for(|is_leaving| *is_leaving).await };
         server.serve(listener, self.handshake(), stop.boxed()).await;
@@ -166,7 +164,7 @@ impl Node {
     }
 
     /// Answers visitors one at a time, so that they do not wait for a shop that cannot start.
-    async fn refuse_visitors(&self, listener: &tokio::net::TcpListener) {
+    async fn refuse_visitors(&self, listener: &tokio::net::TcpListener, starting: &Starting) {
         loop {
             let Ok((stream, _)) = listener.accept().await else {
                 sleep(SHORT_PAUSE).await;
@@ -174,7 +172,11 @@ impl Node {
             };
             let refuse = async {
                 let mut connection = greet(self.tls.clone(), stream).await?;
-                connection.write_all(UNAVAILABLE).await?;
+                let mut request = Vec::with_capacity(8 << 10);
+                connection.read_buf(&mut request).await?;
+                connection
+                    .write_all(starting.refuse(&request).as_bytes())
+                    .await?;
                 connection.shutdown().await?;
                 tokio::io::copy(&mut connection, &mut tokio::io::sink()).await
             };

@@ -6,6 +6,7 @@ use super::basket::{Basket, BasketId};
 use super::details::Holder;
 use super::limits::{self, Unpaid};
 use super::state::{is_gone, is_pending};
+use crate::metrics::{Outcome, Step};
 use crate::offer;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
@@ -47,7 +48,9 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
         };
         create(cx, selection, basket).await
     };
-    limits::with_codes(cx, codes, Box::pin(placed)).await
+    let placed = limits::with_codes(cx, codes, Box::pin(placed)).await;
+    cx.metrics().count_step(Step::Basket, Outcome::of(&placed));
+    placed
 }
 
 /// Places a hold that is not a basket, under the same limits.

@@ -33,6 +33,7 @@ async fn submit(cx: Context) -> Reply {
 
 struct Rig {
     address: std::net::SocketAddr,
+    registry: prometheus::Registry,
     _silent_node: TcpListener,
 }
 
@@ -50,12 +51,15 @@ impl Rig {
             connections_max: 4,
             ..Config::default()
         };
-        let server = Server::with_routes(config, &prometheus::Registry::new(), &SAMPLES).unwrap();
+        let registry = prometheus::Registry::new();
+        let server =
+            Server::with_routes(config, Starting::new(&registry).unwrap(), &SAMPLES).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
         Rig {
             address,
+            registry,
             _silent_node: node,
         }
     }
@@ -122,6 +126,41 @@ async fn public_page_is_shared_and_knows_no_visitor() {
         "referrer-policy: same-origin",
     ] {
         assert!(private.contains(expected), "{private}");
+    }
+}
+
+#[tokio::test]
+async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
+    let rig = Rig::start().await;
+    for (line, header, status) in [
+        ("GET /en", "", "200"),
+        ("GET /en", "", "200"),
+        ("GET /en", "Onsale-Only-If-Selling: 1", "502"),
+        ("POST /en/form/send", "Onsale-Only-If-Selling: 1", "502"),
+        ("POST /zh/form/send", "", "303"),
+        ("GET /form", "", "303"),
+        ("GET /healthz/sales", "", "503"),
+    ] {
+        assert_eq!(
+            after(&rig.send(line, header, "").await, " "),
+            status,
+            "{line}"
+        );
+    }
+    let text = prometheus::TextEncoder::new()
+        .encode_to_string(&rig.registry.gather())
+        .unwrap();
+    for (series, value) in [
+        (r#"requests_total{method="GET",route="/",status="2xx"}"#, 2),
+        (r#"request_seconds_count{method="GET",route="/"}"#, 1),
+        (r#"{method="POST",route="/form/send",status="3xx"}"#, 1),
+        (r#"{method="other",route="other",status="3xx"}"#, 1),
+        (r#"responses_total{status="5xx"}"#, 0),
+    ] {
+        assert!(
+            text.contains(&format!("{series} {value}\n")),
+            "{series}: {text}"
+        );
     }
 }
 
