@@ -9,6 +9,7 @@ mod hall;
 mod identity_provider;
 mod invitation;
 mod key;
+mod keyring;
 mod listing;
 pub(crate) mod machine;
 mod mail_server;
@@ -103,6 +104,8 @@ pub struct Map {
     pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
     /// By sale: the accounts that it offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
+    #[doc(hidden)]
+    pub keyring: Option<proto::log::v1::Keyring>,
     /// Rises by one with each change that was not rejected.
     pub version: u64,
     /// What the log level was raised to; 0 before it ever was.
@@ -146,6 +149,8 @@ impl Map {
             Change::PutMailServer(put) => self.put_mail_server(put),
             Change::PutPaymentAccount(put) => self.put_payment_account(put),
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
+            Change::PutKeyring(put) => self.put_keyring(put),
+            Change::ReplaceSecret(replace) => self.replace_secret(replace),
             Change::SetTestMode(set) => self.set_test_mode(set),
             Change::PutProfile(put) => self.put_profile(put),
             Change::PutSeriesMember(put) => self.put_series_member(put),

@@ -97,6 +97,7 @@ mod retry_refund;
 mod return_tickets;
 mod review_unusual;
 mod rewind_post;
+mod rewrap_envelopes;
 mod sell_at_counter;
 mod send_ticket;
 mod service;

@@ -43,6 +43,8 @@ pub struct Vault {
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
     waitlist: BTreeSet<u32>,
+    /// The number of envelopes that each master key opens.
+    by_key: BTreeMap<u64, u32>,
 }
 
 /// The part of the vault that stays small.
@@ -337,6 +339,7 @@ impl Vault {
     pub(crate) fn push(&mut self, kept: Option<Kept>) -> u32 {
         let number = self.taken();
         if let Some(kept) = &kept {
+            self.count_key(&kept.envelope, 1);
             let tags = kept.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((kept.origin.purpose(), number));
@@ -370,6 +373,7 @@ impl Vault {
     /// Removes an envelope with its key and tags. This alone does not count as an erasure.
     pub(crate) fn remove(&mut self, number: u32) -> Option<Kept> {
         let kept = self.kept.get_mut(number as usize)?.take()?;
+        self.count_key(&kept.envelope, -1);
         for tag in kept.envelope.tags.indexed() {
             self.tagged.remove(&(tag, number));
         }
@@ -387,6 +391,35 @@ impl Vault {
             };
         }
         Some(kept)
+    }
+
+    #[doc(hidden)]
+    pub fn by_key(&self) -> &BTreeMap<u64, u32> {
+        &self.by_key
+    }
+
+    fn count_key(&mut self, envelope: &Envelope, change: i32) {
+        let count = self.by_key.entry(envelope.key_id()).or_default();
+        *count = count.saturating_add_signed(change);
+        if *count == 0 {
+            self.by_key.remove(&envelope.key_id());
+        }
+    }
+
+    /// Replaces an envelope's wrapped key, unless the envelope is gone or is another one.
+    pub(crate) fn rewrap(&mut self, number: u32, fingerprint: u128, key: &[u8]) {
+        let Some(Some(kept)) = self.kept.get_mut(number as usize) else {
+            return;
+        };
+        let new = Arc::new(Envelope {
+            key: key.to_vec(),
+            ..Envelope::clone(&kept.envelope)
+        });
+        if new.fingerprint() == fingerprint && new.is_sound() {
+            let old = core::mem::replace(&mut kept.envelope, Arc::clone(&new));
+            self.count_key(&old, -1);
+            self.count_key(&new, 1);
+        }
     }
 
     pub(crate) fn header_mut(&mut self) -> &mut VaultHeader {

@@ -197,6 +197,18 @@ fn changes() -> Vec<Change> {
                 ..log::Access::default()
             }),
         }),
+        Change::PutKeyring(log::PutKeyring {
+            keyring: Some(log::Keyring {
+                revision: 1,
+                key_ids: vec![3, 5],
+                ..Default::default()
+            }),
+            shop_key: None,
+        }),
+        Change::ReplaceSecret(log::ReplaceSecret {
+            old_salt: vec![1; 32].into(),
+            encrypted: vec![2; 50].into(),
+        }),
         Change::PutIdentityProvider(log::PutIdentityProvider {
             issuer: "https://login.example".to_owned(),
             client_id: "console".to_owned(),

@@ -59,6 +59,7 @@ impl Map {
             mail_servers,
             payment_accounts,
             payment_bindings,
+            keyring,
         } = self;
         let snapshot = pb::MapSnapshot {
             nodes: nodes.values().map(NodeEntry::put).collect(),
@@ -97,6 +98,7 @@ impl Map {
                 .map(|((sale_id, partner_id), trust)| trust.put(*sale_id, *partner_id))
                 .collect(),
             version: *version,
+            keyring: keyring.clone(),
             log_level: level::write(*raised_to),
             strays: strays.iter().map(|(id, stray)| stray.put(id)).collect(),
             invitations: invitations
@@ -162,6 +164,7 @@ impl Map {
             mail_servers,
             payment_accounts,
             payment_bindings,
+            keyring,
         } = snapshot;
         let raised = level::read(log_level.as_ref());
         let raised_to = match raised.map_err(|later| BadMapSnapshot(later.to_string()))? {
@@ -170,6 +173,7 @@ impl Map {
             raised => raised,
         };
         let mut map = Map {
+            keyring,
             version,
             raised_to,
             seizure: (seizure.filter(|seizure| seizure.term > 0).as_ref())

@@ -74,7 +74,9 @@ impl CommandKind {
     pub const fn erases(self) -> bool {
         matches!(
             self,
-            CommandKind::EraseEnvelopes | CommandKind::ExpireEnvelopes
+            CommandKind::EraseEnvelopes
+                | CommandKind::ExpireEnvelopes
+                | CommandKind::RewrapEnvelopes
         )
     }
 

@@ -352,4 +352,10 @@ commands! {
         { order: OrderId, charge: ChargeName, amount: i64, reference: String, at_provider: bool, force: bool }
         seasons: Ok(()),
         apply: sale.record_manual_refund((*order, charge), (*amount, reference), (*at_provider, *force), changes);
+    180 RewrapEnvelopes "rewrap_envelopes" Leader Neither Repeated Other 4 =>
+        {
+            /// Each envelope's number and fingerprint, with its new wrapped key.
+            keys: Vec<((u32, u128), Vec<u8>)>,
+        }
+        seasons: Ok(()), apply: sale.rewrap_envelopes(keys);
 }

@@ -8,9 +8,9 @@ pub const WORDS_MAX: usize = 16;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Envelope {
-    /// Identifies the master key, and reveals nothing of it.
+    /// Identifies the cluster's first master key, on which the tags depend. A rotation does not change it.
     pub master: u64,
-    /// The envelope's own random key, wrapped under the master key.
+    /// The envelope's own random key, wrapped under a master key. The ID of that key follows, unless it is the first.
     pub key: Vec<u8>,
     /// The texts, encrypted under that key.
     pub sealed: Vec<u8>,
@@ -41,6 +41,26 @@ stored!(Envelope: master key sealed print tags);
 stored!(Tags: subject name mail mailbox phone paper_to invoice_to document words);
 
 impl Envelope {
+    /// The length of a wrapped key with its nonce and authentication tag.
+    #[doc(hidden)]
+    pub const WRAPPED_BYTES: usize = 60;
+
+    /// Returns the ID of the master key that opens the envelope.
+    #[doc(hidden)]
+    pub fn key_id(&self) -> u64 {
+        let id = self
+            .key
+            .get(Self::WRAPPED_BYTES..)
+            .and_then(|id| id.try_into().ok());
+        id.map_or(self.master, u64::from_le_bytes)
+    }
+
+    /// Identifies the ciphertext, and reveals nothing about the texts.
+    #[doc(hidden)]
+    pub fn fingerprint(&self) -> u128 {
+        crate::after_sale::key_of(&self.sealed)
+    }
+
     pub(crate) fn is_sound(&self) -> bool {
         let lens = [self.key.len(), self.sealed.len()];
         lens.iter().all(|len| (1..=SEALED_BYTES_MAX).contains(len))

@@ -101,6 +101,7 @@ pub(super) fn all() -> Vec<Service> {
         EraseEnvelopes { numbers: vec![1] },
         ExpireEnvelopes { starts_at_ms: 15 },
         SetDefaultEmail { destination: text("shop") },
+        RewrapEnvelopes { keys: vec![((0, 5), vec![7])] },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
         ResendOrder { order: OrderId(31) },
         ResolveMessages { resolution: domain::command::Resolution { destination: text("shop"), sequence: Some(3), ..Default::default() } },

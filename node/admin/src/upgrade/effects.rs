@@ -34,6 +34,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
     use Feature::*;
     let when = |affects: Affects| vec![(feature.description(), affects)];
     Some(match feature {
+        KeyRotation => Vec::new(),
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
         | LoadShedding | Team | AbridgedPriceLists | LedgerDigest => vec![],

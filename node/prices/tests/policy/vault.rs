@@ -113,6 +113,24 @@ fn a_sale_takes_only_sealed_data_under_one_master_key() {
 }
 
 #[test]
+fn rewrap_skips_an_erased_or_different_envelope() {
+    let mut shop = Shop::new("");
+    for holder in ["Ada", "Bob", "Cy"] {
+        let order = shop.buy(1, "");
+        shop.serve(name(order, named(holder))).unwrap();
+    }
+    shop.serve(EraseEnvelopes { numbers: vec![1] }).unwrap();
+    let key = [&[0; Envelope::WRAPPED_BYTES][..], &9u64.to_le_bytes()].concat();
+    let same = named("Ada").fingerprint();
+    let keys = [(0, same), (1, same), (2, 0), (3, same)]
+        .map(|it| (it, key.clone()))
+        .to_vec();
+    shop.serve(RewrapEnvelopes { keys }).unwrap();
+    assert_eq!(shop.sale.envelopes_by_key(), [(1, 1), (9, 1)].into());
+    assert_eq!(shop.sale.held_by(named("Ada").tags.name).count(), 1);
+}
+
+#[test]
 fn asking_twice_brings_one_reminder() {
     let mut shop =
         Shop::new("reminder = { at = 2026-08-01T00:00:00Z, sale_opens = 2026-08-02T00:00:00Z }");

@@ -1,0 +1,58 @@
+//! `RewrapEnvelopes`: replaces the wrapped keys of envelopes after a rotation of the master key.
+//!
+//! It counts as an erasure, so that every node scrubs the old wrapped keys from its files.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::service::{Served, at_most, served};
+use crate::import::Item;
+use crate::sale::Sale;
+use crate::vault::{AT_ONCE_MAX, Envelope};
+
+impl Sale {
+    pub(super) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> Served {
+        at_most(keys.len(), AT_ONCE_MAX)?;
+
+        self.changing = true;
+        for ((number, fingerprint), key) in keys {
+            self.vault.rewrap(*number, *fingerprint, key);
+        }
+        self.vault.erase(&[]);
+        served()
+    }
+
+    /// Counts the envelopes by the master key that opens them. Those of an unfinished exchange or import count too,
+    /// although they can be rewrapped only once they are in the vault.
+    #[doc(hidden)]
+    pub fn envelopes_by_key(&self) -> BTreeMap<u64, u32> {
+        let mut counts = self.vault.by_key().clone();
+        let mut count = |envelope: Option<&Arc<Envelope>>| {
+            if let Some(envelope) = envelope {
+                let count = counts.entry(envelope.key_id()).or_default();
+                *count = count.saturating_add(1);
+            }
+        };
+        for rebooking in &self.desk().rebookings {
+            count(rebooking.contact.as_ref());
+            count(rebooking.trade_in.note.as_ref());
+            for (_, holder) in &rebooking.holders {
+                count(holder.as_ref());
+            }
+        }
+        let batches = self
+            .desk()
+            .imports
+            .current
+            .iter()
+            .flat_map(|import| &import.batches);
+        for item in batches.flat_map(|batch| batch.iter()) {
+            match item {
+                Item::Order { order } => count(order.contact.as_ref()),
+                Item::Holder { holder, .. } => count(Some(holder)),
+                Item::Voucher { .. } | Item::Block { .. } => {}
+            }
+        }
+        counts
+    }
+}

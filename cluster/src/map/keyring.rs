@@ -1,0 +1,83 @@
+//! The map's part in a rotation of the master key. The proposing node does all encryption.
+
+use std::sync::Arc;
+
+use proto::log::v1::{PutKeyring, ReplaceSecret};
+
+use super::{ApiKey, Map, MapRejection};
+
+impl Map {
+    pub(super) fn put_keyring(&mut self, put: &PutKeyring) -> Result<(), MapRejection> {
+        let keyring = put.keyring.as_ref().ok_or(MapRejection::BadValue)?;
+        // The proposing node may repeat a change whose outcome it does not know.
+        if self.keyring == put.keyring {
+            return Ok(());
+        }
+        let revision = self.keyring.as_ref().map_or(0, |known| known.revision);
+        if revision.checked_add(1) != Some(keyring.revision) {
+            return Err(MapRejection::KeyExists);
+        }
+        if let Some(key) = &put.shop_key
+            && let Some(known) = self.keys.get_mut(&key.key_id)
+        {
+            *known = ApiKey::read(key)?;
+        }
+        self.keyring = Some(keyring.clone());
+        Ok(())
+    }
+
+    /// A secret that somebody has changed in the meantime has another salt, and stays as it is.
+    pub(super) fn replace_secret(&mut self, replace: &ReplaceSecret) -> Result<(), MapRejection> {
+        if replace.old_salt.is_empty() {
+            return Err(MapRejection::BadValue);
+        }
+        let is_old = |secret: &[u8]| secret.starts_with(&replace.old_salt);
+        let accounts = self
+            .payment_accounts
+            .values_mut()
+            .filter(|it| is_old(&it.encrypted_secrets));
+        let secrets = accounts
+            .map(|it| &mut Arc::make_mut(it).encrypted_secrets)
+            .chain(
+                self.mail_servers
+                    .values_mut()
+                    .map(|it| &mut it.encrypted_password),
+            )
+            .chain(
+                self.identity_providers
+                    .values_mut()
+                    .map(|it| &mut it.sealed_secret),
+            );
+        for secret in secrets.filter(|secret| is_old(secret)) {
+            secret.clone_from(&replace.encrypted);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::log::v1::Keyring;
+
+    use super::*;
+
+    #[test]
+    fn only_one_of_two_concurrent_keyrings_is_stored() {
+        let put = |revision, key_id| PutKeyring {
+            keyring: Some(Keyring {
+                revision,
+                key_ids: vec![key_id],
+                ..Keyring::default()
+            }),
+            shop_key: None,
+        };
+        let mut map = Map::default();
+        assert_eq!(map.put_keyring(&put(1, 7)), Ok(()));
+        assert_eq!(map.put_keyring(&put(1, 7)), Ok(()));
+        assert_eq!(map.put_keyring(&put(1, 9)), Err(MapRejection::KeyExists));
+        assert_eq!(
+            Map::decode(map.encode()).unwrap().keyring,
+            put(1, 7).keyring
+        );
+    }
+}
