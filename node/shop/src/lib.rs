@@ -20,6 +20,8 @@ mod client;
 mod color;
 mod config;
 mod context;
+#[doc(hidden)]
+pub mod email_link;
 mod error;
 mod error_page;
 mod form;

@@ -24,6 +24,14 @@ pub struct TicketLink {
     pub generation: u32,
 }
 
+/// Stands for the link in the contact of a gift's recipient, whose secret may be gone. It also reads as a `TicketLink`.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub struct GiftLink {
+    ticket: TicketLink,
+    /// A hash of the stored token.
+    stored: [u8; 16],
+}
+
 /// An order as the holder of its link may see it.
 pub struct Order {
     pub link: OrderLink,
@@ -48,6 +56,14 @@ impl OrderLink {
                 .copied()
                 .filter(|start| *start != [0; 8]),
             revision: 0,
+        }
+    }
+
+    /// Returns a link for the order's present address, which no browser owns.
+    pub fn emailed(event_id: u64, order_id: &[u8], email_changes: u32) -> OrderLink {
+        OrderLink {
+            revision: email_changes,
+            ..OrderLink::new(event_id, order_id, [0; 16])
         }
     }
 
@@ -121,6 +137,40 @@ impl TicketLink {
     /// Returns the path without a language.
     pub fn path(&self, cx: &Context) -> String {
         format!("/t/{}", cx.seal("ticket", self, u64::MAX))
+    }
+}
+
+impl GiftLink {
+    pub fn new(event_id: u64, order_id: &[u8], place: u32, stored_url: &str) -> GiftLink {
+        GiftLink {
+            ticket: TicketLink {
+                event_id,
+                order_id: order_id.try_into().unwrap_or_default(),
+                place,
+                // No ticket has this generation, so the link ends when the gift is passed on.
+                generation: u32::MAX,
+            },
+            stored: GiftLink::hash(stored_url),
+        }
+    }
+
+    /// Returns the path of a gift in its recipient's list.
+    pub fn path(&self, cx: &Context, stored_url: &str) -> String {
+        let token = last_segment(stored_url);
+        if cx.open::<TicketLink>("ticket", token).is_ok() {
+            format!("/t/{token}")
+        } else {
+            format!("/t/{}", cx.seal("ticket", self, u64::MAX))
+        }
+    }
+
+    pub fn replaces(&self, stored_url: &str) -> bool {
+        !last_segment(stored_url).is_empty() && self.stored == GiftLink::hash(stored_url)
+    }
+
+    fn hash(url: &str) -> [u8; 16] {
+        let hash = ring::digest::digest(&ring::digest::SHA256, last_segment(url).as_bytes());
+        std::array::from_fn(|at| hash.as_ref()[at])
     }
 }
 

@@ -74,6 +74,14 @@ impl Keys {
         Ok(value.to_vec())
     }
 
+    /// Returns whether a text has the form of a token, under whichever secret.
+    pub fn is_token(text: &str) -> bool {
+        let bytes = text
+            .strip_suffix(VERSION)
+            .and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
+        bytes.is_some_and(|bytes| bytes.len() > NONCE_LEN + AES_256_GCM.tag_len())
+    }
+
     fn decrypt(&self, purpose: &str, token: &str) -> Option<Vec<u8>> {
         let bytes = URL_SAFE_NO_PAD.decode(token.strip_suffix(VERSION)?).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<NONCE_LEN>()?;

@@ -3,7 +3,7 @@
 use futures::future::join_all;
 
 use super::{confirmation, ending, event, recent, sign_in_pages};
-use crate::order_link::{OrderLink, last_segment, tickets};
+use crate::order_link::{GiftLink, OrderLink, tickets};
 use crate::prelude::*;
 use crate::sign_in;
 use crate::timetable::at_ticket_time;
@@ -28,7 +28,13 @@ impl Entry {
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
         let (path, mut summary) = if listed.gift_place > 0 {
             (
-                format!("/t/{}", last_segment(&listed.order_url)),
+                GiftLink::new(
+                    event_id,
+                    &order.order_id,
+                    listed.gift_place,
+                    &listed.order_url,
+                )
+                .path(cx, &listed.order_url),
                 cx.t("orders.gift_for_you").to_owned(),
             )
         } else {

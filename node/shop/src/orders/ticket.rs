@@ -1,7 +1,7 @@
 //! `/t/TOKEN`: one ticket with its rotating code and wallet passes. It shows nothing else of its order.
 
 use super::{event, qr, ticket_card};
-use crate::order_link::{self, TicketLink, last_segment};
+use crate::order_link::{self, GiftLink, TicketLink, last_segment};
 use crate::prelude::*;
 
 /// Each pass costs a signature.
@@ -18,6 +18,7 @@ struct Found {
 /// Returns `None` if the ticket no longer belongs to the holder of this link.
 async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
+    let renewed = cx.open::<GiftLink>("ticket", cx.param("token")).ok();
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
         let request = api::GetOrderDetailsRequest {
@@ -29,10 +30,10 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Found>, Error> {
             Err(refusal) if refusal.is("UNKNOWN_ORDER") => continue,
             details => details?,
         };
-        let gift = details
-            .tickets
-            .iter()
-            .find(|it| last_segment(&it.recipient_url) == cx.param("token"));
+        let gift = details.tickets.iter().find(|it| {
+            last_segment(&it.recipient_url) == cx.param("token")
+                || renewed.is_some_and(|link| link.replaces(&it.recipient_url))
+        });
         let gift = gift.map(|ticket| ticket.place);
         if gift.is_some() || step == 0 {
             let mut tickets = order_link::tickets(

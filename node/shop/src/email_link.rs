@@ -1,0 +1,122 @@
+//! Makes the link of an email from the one that its contact has stored, under the shop's present secret.
+
+use serde::Serialize;
+
+use crate::language::Language;
+use crate::order_link::{GiftLink, OrderLink};
+use crate::token::Keys;
+
+/// What the recipient of an email may see.
+#[derive(Clone, Copy)]
+pub struct Target {
+    pub event_id: u64,
+    pub order_id: Option<[u8; 16]>,
+    pub email_changes: u32,
+    /// The ticket, counted from 1, if the email goes to the recipient of a gift instead of the buyer.
+    pub gift_place: Option<u32>,
+}
+
+/// Returns `None` for a path that is not the shop's, and for a token that no secret opens if there is no target.
+pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<String> {
+    let (language, page) = path.strip_prefix('/')?.split_once('/')?;
+    Language::from_code(language)?;
+    let (page, query) = page.split_at(page.find('?').unwrap_or(page.len()));
+    let (kind, token) = page.split_once('/').unwrap_or((page, ""));
+    let purpose = match kind {
+        "e" | "orders" => return Some(path.to_owned()),
+        _ if !Keys::is_token(token) => return None,
+        "o" => "order",
+        "t" => "ticket",
+        "c" => "basket",
+        "q" => "queue place",
+        _ => return None,
+    };
+    let keys = Keys::new(secrets)?;
+    if let Ok(value) = keys.open(purpose, token, 0) {
+        let renewed = keys.seal(purpose, &value, u64::MAX);
+        // A gift is recognised by its stored token, so another token has to name that one.
+        if renewed == token || kind != "t" {
+            return Some(format!("/{language}/{kind}/{renewed}{query}"));
+        }
+    }
+    let Target {
+        event_id,
+        order_id,
+        email_changes,
+        gift_place,
+    } = target?;
+    Some(match (kind, order_id, gift_place) {
+        ("t", Some(order_id), Some(place)) => {
+            let link = GiftLink::new(event_id, &order_id, place, token);
+            format!("/{language}/t/{}", seal(&keys, "ticket", &link)?)
+        }
+        ("o" | "c", Some(order_id), None) => {
+            let link = OrderLink::emailed(event_id, &order_id, email_changes);
+            format!("/{language}/o/{}", seal(&keys, "order", &link)?)
+        }
+        _ => format!("/{language}/e/{event_id}"),
+    })
+}
+
+fn seal(keys: &Keys, purpose: &str, link: &impl Serialize) -> Option<String> {
+    let value: Vec<u8> = postcard::to_extend(link, Vec::new()).ok()?;
+    Some(keys.seal(purpose, &value, u64::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::order_link::last_segment;
+
+    const BUYER: Target = Target {
+        event_id: 5,
+        order_id: Some([7; 16]),
+        email_changes: 2,
+        gift_place: None,
+    };
+
+    fn keys(secret: u8) -> Keys {
+        Keys::new(&[vec![secret]]).unwrap()
+    }
+
+    #[test]
+    fn order_link_follows_the_secret() {
+        let path = |secret, link: OrderLink| {
+            format!("/zh/o/{}", seal(&keys(secret), "order", &link).unwrap())
+        };
+        let bought = OrderLink::new(5, &[7; 16], [3; 16]);
+        let stored = path(1, bought);
+        assert_eq!(renew(&stored, &[vec![1]], None), Some(path(1, bought)));
+        assert_eq!(
+            renew(&stored, &[vec![2], vec![1]], None),
+            Some(path(2, bought))
+        );
+        assert_eq!(renew(&stored, &[vec![2]], None), None);
+        let emailed = OrderLink::emailed(5, &[7; 16], 2);
+        assert_eq!(
+            renew(&stored, &[vec![2]], Some(BUYER)),
+            Some(path(2, emailed))
+        );
+        for foreign in ["/orders/8f3a", "/en/o/8f31", "/en/account", "/"] {
+            assert_eq!(renew(foreign, &[vec![2]], Some(BUYER)), None);
+        }
+    }
+
+    #[test]
+    fn recipient_of_a_gift_gets_only_that_gift() {
+        let recipient = Some(Target {
+            gift_place: Some(2),
+            ..BUYER
+        });
+        let token = keys(1).seal("ticket", b"gift", u64::MAX);
+        let stored = format!("/en/t/{token}");
+        let renewed = renew(&stored, &[vec![2]], recipient).unwrap();
+        let value = keys(2).open("ticket", last_segment(&renewed), 0).unwrap();
+        let link: GiftLink = postcard::from_bytes(&value).unwrap();
+        assert!(link.replaces(&stored) && !link.replaces(""));
+        assert_eq!(
+            renew(&format!("/en/o/{token}"), &[vec![2]], recipient).unwrap(),
+            "/en/e/5"
+        );
+    }
+}
