@@ -38,6 +38,7 @@ pub struct ClusterMetrics {
     digest_agreed: IntGaugeVec,
     digest_mismatches: IntCounterVec,
     silent_peers: IntGauge,
+    unreachable_from: IntGauge,
     strangers: IntGauge,
     absent_nodes: IntGauge,
     underreplicated: IntGauge,
@@ -69,6 +70,10 @@ impl ClusterMetrics {
         let silent_peers = IntGauge::new(
             "onsale_cluster_silent_peers",
             "Peers that did not respond to this node's last request.",
+        )?;
+        let unreachable_from = IntGauge::new(
+            "onsale_cluster_unreachable_from_peers",
+            "Peers that respond to this node, but report that they cannot reach it.",
         )?;
         let strangers = IntGauge::new(
             "onsale_cluster_lost_folders",
@@ -148,12 +153,17 @@ impl ClusterMetrics {
                  majority could settle the mismatch.",
             )?,
             silent_peers: register(registry, silent_peers)?,
+            unreachable_from: register(registry, unreachable_from)?,
             strangers: register(registry, strangers)?,
         })
     }
 
     pub(crate) fn set_silent_peers(&self, peers: usize) {
         self.silent_peers.set(gauge(peers as u64));
+    }
+
+    pub(crate) fn set_unreachable_from(&self, peers: usize) {
+        self.unreachable_from.set(gauge(peers as u64));
     }
 
     pub(crate) fn set_absent_nodes(&self, nodes: usize) {

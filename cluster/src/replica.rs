@@ -8,6 +8,7 @@ mod batcher;
 mod candidacy;
 pub(crate) mod digests;
 mod failover;
+mod freshness;
 mod handle;
 mod leadership;
 mod outstanding;
@@ -31,6 +32,7 @@ use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Vote};
 use crate::wire::{Append, Appended, Ballot, BallotAnswer};
 
 use digests::Digests;
+use freshness::Freshness;
 pub(crate) use running::{Starting, start};
 pub use status::{GroupStatus, ReplicaState};
 
@@ -59,7 +61,7 @@ pub enum HandOverRefused {
     Silent(NodeId),
     #[error(
         "node {0} cannot lead the group now: its replica has just started, is behind, or \
-         has stopped, or the node is shutting down"
+         has stopped, or the node is shutting down or has recently lost connections to its peers"
     )]
     NotAble(NodeId),
     #[error("the replica has stopped")]
@@ -95,6 +97,7 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn members_at(&self) -> Option<LogId>;
     /// Entries that are known to be committed and not applied, those that wait for their owners among them.
     fn behind(&self) -> u64;
+    fn freshness(&self) -> &Freshness;
     /// See `Machine::erased`.
     fn erased(&self) -> u64;
     /// Returns its machine, unless it has stopped.

@@ -9,6 +9,7 @@ mod full_disk;
 mod hand_over;
 mod members;
 mod network;
+mod one_way;
 mod partition;
 mod redundancy;
 mod replication;

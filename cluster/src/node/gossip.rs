@@ -10,7 +10,9 @@ use proto::cluster::v1 as pb;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::Inner;
+use super::reachability::{Reachability, Retreat, View, lacks_majority};
 use crate::level::{self, Level};
+use crate::map::NodeState;
 use crate::metrics::ClusterMetrics;
 use crate::network::fence::EXPELLED;
 use crate::network::introduction::ANOTHER_LIFE;
@@ -58,6 +60,16 @@ struct LastReport {
     knows_level: Level,
     /// `None` from an older version.
     outlook: Option<pb::Outlook>,
+}
+
+impl LastReport {
+    /// Returns the peers that the sender cannot reach.
+    fn silent(&self) -> &[NodeId] {
+        self.outlook
+            .as_ref()
+            .map(|outlook| outlook.silent.as_slice())
+            .unwrap_or_default()
+    }
 }
 
 impl Gossip {
@@ -235,8 +247,9 @@ impl Inner {
                 if *node == self.config.node_id {
                     able.contains(&group)
                 } else {
-                    told.get(node)
-                        .is_some_and(|told| told.able.would_lead(group))
+                    told.get(node).is_some_and(|told| {
+                        told.able.would_lead(group) && !lacks_majority(told.silent(), &led.voters)
+                    })
                 }
             };
             let seen = ObservedGroup {
@@ -257,14 +270,23 @@ impl Inner {
     pub(super) async fn gossip_loop(self: Arc<Self>) {
         let mut tick = interval(self.gossip_period());
         let mut applied = BTreeMap::new();
+        let mut retreat = Retreat::default();
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tick.tick().await;
             let others = self.members_among(self.others());
             self.digest_at_rest(&mut applied).await;
+            let began = Instant::now();
             join_all(others.iter().map(|node| self.ask_with_digests(*node))).await;
             self.gossip.retain(&others);
             self.check.retain(&others);
+            self.record_broken_links(began);
+            let reachability = self.reachability(began);
+            let in_retreat = retreat.update(reachability.better_peers().next().is_some());
+            self.replicas.set_in_retreat(in_retreat);
+            if in_retreat {
+                self.hand_to_better_peers(&reachability).await;
+            }
             self.gossip
                 .metrics
                 .set_absent_nodes(self.published.map().absent().count());
@@ -272,6 +294,57 @@ impl Inner {
             self.gossip.metrics.set_underreplicated_groups(reduced);
             self.measure_completeness().await;
         }
+    }
+
+    /// Records which of the peers asked after `since` cannot reach this node, and which lead without a majority.
+    fn record_broken_links(&self, since: Instant) {
+        let mut outlooks = self.gossip.outlooks();
+        outlooks.retain(|_, (asked_at, _)| *asked_at >= since);
+        let own = self.config.node_id;
+        let failing = outlooks.values().filter(|(_, it)| it.silent.contains(&own));
+        self.gossip.metrics.set_unreachable_from(failing.count());
+        for (_, replica) in self.replicas.all() {
+            let status = replica.status();
+            let in_minority = status.leader.filter(|leader| {
+                let outlook = outlooks.get(leader);
+                outlook.is_some_and(|(_, it)| lacks_majority(&it.silent, &status.voters))
+            });
+            replica.freshness().ignore(in_minority);
+        }
+    }
+
+    /// Returns who reaches whom, from the peers asked after `since`. Links to learners and standbys move no leadership.
+    fn reachability(&self, since: Instant) -> Reachability {
+        let (map, own) = (self.published.map(), self.config.node_id);
+        let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
+        let sells =
+            |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
+        let here = View {
+            silent: self
+                .gossip
+                .silent_peers()
+                .into_iter()
+                .filter(sells)
+                .collect(),
+            is_eligible: false,
+            able: BTreeSet::new(),
+        };
+        let mut views = BTreeMap::from([(own, here)]);
+        for (node, told) in self.gossip.lock().iter() {
+            if let (Able::Groups(able), Some(outlook)) = (&told.able, &told.outlook)
+                && told.asked_at >= since
+                && sells(node)
+            {
+                let is_active = state(node) == Some(NodeState::Active) && !map.is_absent(*node);
+                let view = View {
+                    silent: outlook.silent.iter().copied().filter(sells).collect(),
+                    is_eligible: is_active && !told.disk_full,
+                    able: able.clone(),
+                };
+                views.insert(*node, view);
+            }
+        }
+        Reachability { own, views }
     }
 
     /// Those that the root group counts among its members: a node that joins is not called before its

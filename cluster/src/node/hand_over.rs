@@ -8,6 +8,7 @@ use proto::cluster::v1 as pb;
 use tokio::time::{sleep, timeout};
 
 use super::admin::AdminFailure;
+use super::reachability::{Reachability, lacks_majority};
 use super::{Inner, Replica};
 use crate::replica::{GroupStatus, HandOverRefused, ReplicaState};
 use crate::types::{GroupId, NodeId};
@@ -28,8 +29,11 @@ impl Inner {
             self.replicas.able().contains(&group)
         } else {
             let told = self.ask_what_it_leads(node).await?;
+            let silent = told.outlook.unwrap_or_default().silent;
+            let replica = self.replicas.get(group);
+            let would_lose = replica.is_some_and(|it| lacks_majority(&silent, &it.status().voters));
             // An older version does not say, and stands for election as soon as it runs.
-            told.able.is_none_or(|able| able.groups.contains(&group))
+            !would_lose && told.able.is_none_or(|able| able.groups.contains(&group))
         };
         if is_able {
             Ok(())
@@ -110,6 +114,26 @@ impl Inner {
             }
         };
         timeout(self.config.election_max(), handing_over).await.ok();
+    }
+
+    /// Transfers each group that is led here to a better connected voter, if there is one.
+    pub(super) async fn hand_to_better_peers(&self, reachability: &Reachability) {
+        for (replica, status) in self.led_with_others() {
+            let group = status.group;
+            // Openraft calls this node the leader until its successor reaches it.
+            if !status.settled || self.leader(group) != Some(self.config.node_id) {
+                continue;
+            }
+            let mut successors = reachability.successors(group, &status.voters);
+            // The order varies by group, to spread the leaders.
+            let first = group as usize % successors.len().max(1);
+            successors.rotate_left(first);
+            for to in successors {
+                if replica.hand_over(to).await.is_ok() {
+                    break;
+                }
+            }
+        }
     }
 
     /// The groups that this node leads and others could.

@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::Fatal;
-use openraft::{AsyncRuntime, ServerState};
+use openraft::{AsyncRuntime, Instant as _, ServerState};
 use tokio::sync::watch;
 use tokio::time::{Duration, Instant, MissedTickBehavior, interval};
 
 use super::adapter::{Adapter, Progress};
 use super::candidacy::Candidacy;
+use super::freshness::Freshness;
 use super::outstanding::Outstanding;
 use crate::bugs::{Bug, planted};
 use crate::components::Halt;
@@ -36,6 +37,7 @@ pub(super) struct Watch<R: AsyncRuntime> {
     pub(super) quorum_limit: Duration,
     pub(super) candidacy: Arc<Candidacy>,
     pub(super) ready: Arc<AtomicBool>,
+    pub(super) freshness: Arc<Freshness>,
     pub(super) metrics: GroupMetrics,
 }
 
@@ -124,10 +126,9 @@ impl<R: AsyncRuntime> Watch<R> {
         let term = metrics.current_term;
         let applied = *self.applied_term.borrow() == term || planted(Bug::ReadOvertakes);
         let alone = metrics.membership_config.voter_ids().count() == 1;
-        let proved = metrics.last_quorum_acked.is_some_and(|acked| {
-            use openraft::Instant as _;
-            acked.elapsed() <= self.quorum_limit
-        });
+        let proved = metrics
+            .last_quorum_acked
+            .is_some_and(|acked| acked.elapsed() <= self.quorum_limit);
         let proved = proved || planted(Bug::ReadUnproved);
         let leads = metrics.state == ServerState::Leader && applied && (alone || proved);
         (metrics.current_leader, term, leads)
@@ -176,6 +177,15 @@ impl<R: AsyncRuntime> Watch<R> {
         let metrics = metrics.borrow_watched();
         let index = |id: &Option<crate::types::LogId>| id.map_or(0, |id| id.index);
         let applied = index(&metrics.last_applied);
+        if leads {
+            let is_alone = metrics.membership_config.voter_ids().count() == 1;
+            let acked = metrics.last_quorum_acked.filter(|_| !is_alone);
+            let age = acked.map_or(Duration::ZERO, |acked| acked.elapsed());
+            let committed = index(&metrics.local_committed);
+            self.freshness
+                .record_commit(self.node, committed, Instant::now() - age);
+        }
+        self.freshness.record_applied(applied);
         self.metrics.set_progress(
             leads,
             metrics.current_term,

@@ -16,6 +16,8 @@ const BEHIND_ENTRIES_MAX: u64 = 64;
 pub(crate) struct Replicas {
     by_group: ArcSwap<BTreeMap<GroupId, Arc<dyn Replica>>>,
     declines_leadership: AtomicBool,
+    /// A peer is better connected than this node.
+    in_retreat: AtomicBool,
 }
 
 /// A group led by a node, as placement wants to know it.
@@ -73,9 +75,15 @@ impl Replicas {
         self.declines_leadership.store(true, Ordering::Relaxed);
     }
 
+    pub(crate) fn set_in_retreat(&self, in_retreat: bool) {
+        self.in_retreat.store(in_retreat, Ordering::Relaxed);
+    }
+
     /// The groups whose replicas here have applied what they were sent and may lead.
     pub(crate) fn able(&self) -> BTreeSet<GroupId> {
-        if self.declines_leadership.load(Ordering::Relaxed) {
+        if self.declines_leadership.load(Ordering::Relaxed)
+            || self.in_retreat.load(Ordering::Relaxed)
+        {
             return BTreeSet::new();
         }
         let is_able = |replica: &dyn Replica| {

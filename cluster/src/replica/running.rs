@@ -14,6 +14,7 @@ use openraft::raft::{
 };
 use openraft::{AsyncRuntime, ChangeMembers};
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::adapter::{Adapter, Progress};
@@ -21,6 +22,7 @@ use super::batcher::Batcher;
 use super::candidacy::Candidacy;
 use super::digests::Digests;
 use super::failover::Failover;
+use super::freshness::Freshness;
 use super::handle::Handle;
 use super::leadership::Watch;
 use super::outstanding::Outstanding;
@@ -131,6 +133,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
 
     let outstanding = Arc::new(Outstanding::default());
     let ready = Arc::new(AtomicBool::new(false));
+    let freshness = Arc::new(Freshness::new(Instant::now()));
     let components = &starting.components;
     let batcher = Batcher {
         group,
@@ -158,6 +161,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         quorum_limit: config.election_max(),
         candidacy: candidacy.clone(),
         ready: ready.clone(),
+        freshness: freshness.clone(),
         metrics,
     };
     let told = starting.metrics.clone();
@@ -184,6 +188,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         digests,
         candidacy,
         ready,
+        freshness,
         proving,
         digesting,
         watching: Mutex::new(Some(watching)),
@@ -204,6 +209,7 @@ struct Running<R: AsyncRuntime> {
     digests: Arc<Digests>,
     candidacy: Arc<Candidacy>,
     ready: Arc<AtomicBool>,
+    freshness: Arc<Freshness>,
     proving: JoinHandle<()>,
     digesting: JoinHandle<()>,
     watching: Mutex<Option<JoinHandle<()>>>,
@@ -262,6 +268,10 @@ impl<R: AsyncRuntime> Replica for Running<R> {
         status.committed.saturating_sub(status.applied) + waiting
     }
 
+    fn freshness(&self) -> &Freshness {
+        &self.freshness
+    }
+
     fn erased(&self) -> u64 {
         self.machine.upgrade().map_or(0, |machine| machine.erased())
     }
@@ -304,8 +314,17 @@ impl<R: AsyncRuntime> Replica for Running<R> {
     async fn append(&self, append: Append) -> Result<Appended, String> {
         let last = last_of(&append);
         let previous = append.prev_log_id;
+        let (sender, committed, at) = (append.vote.leader_id, append.leader_commit, Instant::now());
         let response = self.raft.append_entries(request::<R>(append)).await;
         let response = response.map_err(|error| error.to_string())?;
+        // A new leader knows what is committed only once it has committed an entry of its own.
+        if let Some(committed) = committed
+            && committed.committed_leader_id().term == sender.term
+            && !matches!(response, AppendEntriesResponse::HigherVote(_))
+        {
+            self.freshness
+                .record_commit(sender.voted_for, committed.index, at);
+        }
         // Openraft's own conversion takes it that only a named log id can conflict.
         if matches!(response, AppendEntriesResponse::Conflict) && previous.is_none() {
             return Err("a conflict before the first entry".into());

@@ -19,15 +19,28 @@ use tokio_stream::wrappers::{TcpListenerStream, WatchStream};
 #[derive(Clone)]
 pub struct Wires {
     ports: Arc<Mutex<BTreeMap<String, u16>>>,
+    cut: watch::Sender<Cuts>,
+}
+
+#[derive(Clone, Default)]
+struct Cuts {
     /// Addresses cut off from all others.
-    cut: watch::Sender<BTreeSet<String>>,
+    isolated: BTreeSet<String>,
+    /// The dialling and the listening end of connections that are cut.
+    one_way: BTreeSet<[String; 2]>,
+}
+
+impl Cuts {
+    fn is_open(&self, ends: &[String; 2]) -> bool {
+        !self.one_way.contains(ends) && ends.iter().all(|end| !self.isolated.contains(end))
+    }
 }
 
 impl Wires {
     pub fn new() -> Self {
         Wires {
             ports: Arc::default(),
-            cut: watch::Sender::new(BTreeSet::new()),
+            cut: watch::Sender::new(Cuts::default()),
         }
     }
 
@@ -41,7 +54,14 @@ impl Wires {
 
     pub fn isolate(&self, address: &str) {
         self.cut.send_modify(|cut| {
-            cut.insert(address.into());
+            cut.isolated.insert(address.into());
+        });
+    }
+
+    /// Cuts the connections that one node opens to another, but not those in the other direction.
+    pub fn drop_connections(&self, from: &str, to: &str) {
+        self.cut.send_modify(|cut| {
+            cut.one_way.insert([from.into(), to.into()]);
         });
     }
 
@@ -52,7 +72,7 @@ impl Wires {
     }
 
     pub fn heal(&self) {
-        self.cut.send_modify(BTreeSet::clear);
+        self.cut.send_replace(Cuts::default());
     }
 }
 
@@ -72,7 +92,7 @@ impl Net for Node {
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>> {
         let ends = self.ends(address);
         let mut cut = self.wires.cut.subscribe();
-        let open = |cut: &BTreeSet<String>| ends.iter().all(|end| !cut.contains(end));
+        let open = |cut: &Cuts| cut.is_open(&ends);
         cut.wait_for(open).await.map_err(io::Error::other)?;
         let port = self.wires.ports.lock().unwrap().get(address).copied();
         let port = port.ok_or(io::ErrorKind::ConnectionRefused)?;
@@ -109,18 +129,15 @@ struct Wire {
     stream: TcpStream,
     ends: [String; 2],
     ports: Arc<Mutex<BTreeMap<String, u16>>>,
-    changes: WatchStream<BTreeSet<String>>,
-    cut: watch::Receiver<BTreeSet<String>>,
+    changes: WatchStream<Cuts>,
+    cut: watch::Receiver<Cuts>,
 }
 
 impl Wire {
     /// Ready when open; else wakes with the next change of the cuts.
     fn poll_open(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
-            let is_open = {
-                let cut = self.cut.borrow();
-                self.ends.iter().all(|end| !cut.contains(end))
-            };
+            let is_open = self.cut.borrow().is_open(&self.ends);
             // Polled even when open, so that the next cut wakes nobody but a heal does.
             match self.changes.poll_next_unpin(cx) {
                 Poll::Ready(Some(_)) => continue,
