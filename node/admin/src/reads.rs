@@ -200,8 +200,10 @@ impl Admin {
 
     pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
         let handle = self.replica(event_id)?;
+        self.must_be_current(event_id)?;
+        let stale = self.parts.cluster.clone().until_stale(handle.group());
         match handle.watch(Revision(from)).await {
-            Ok(feed) => Ok(following(feed)),
+            Ok(feed) => Ok(following(feed).take_until(stale).boxed()),
             Err(WatchFailure::Compacted) => Err(Problem::new(
                 Reason::Compacted,
                 "the changes after that revision are no longer available. Fetch the seats \
@@ -217,6 +219,16 @@ impl Admin {
             .into()),
             Err(WatchFailure::Stopped) => Err(crate::refusals::no_leader()),
         }
+    }
+
+    /// Refuses to stream an event from a stale replica, which a client could not tell from a quiet one.
+    #[doc(hidden)]
+    pub fn must_be_current(&self, event_id: u64) -> Answer<()> {
+        if self.parts.cluster.is_stale(self.replica(event_id)?.group()) {
+            let why = "this node has lost contact with the event's leader. Use another node";
+            return Err(Problem::new(Reason::NoLeader, why).into());
+        }
+        Ok(())
     }
 
     pub async fn dump_replica(&self, event_id: u64) -> Answer<Dump> {

@@ -40,6 +40,7 @@ mod server;
 mod session;
 mod sign_in;
 mod slow_calls;
+mod staleness;
 pub mod status;
 mod tickets;
 mod unary;

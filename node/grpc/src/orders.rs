@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use actors::SaleHandle;
+use cluster::Cluster;
 use domain::ids::OrderId;
 use domain::ids::SaleId;
 use domain::order::Order;
@@ -19,7 +20,7 @@ use proto::channel::v1::{
     GetOrderResponse, NamedSeats, OrderState, Price, PricePart, WatchOrdersRequest,
     WatchOrdersResponse,
 };
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tonic::{Request, Status};
 
 use crate::ending::{ending, timed_out};
@@ -27,13 +28,14 @@ use crate::meter::Counted;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::seats::until_ended;
-use crate::{Entrance, Lane, deadline, output, status};
+use crate::{Entrance, Lane, deadline, output, staleness, status};
 
 /// What is looked through for one message.
 const LOOKED_AT: usize = 500;
 /// Between two looks that found nothing: twice as long each time, as long as nothing happens.
 const PAUSE_LEAST: Duration = Duration::from_millis(1);
 const PAUSE_MOST: Duration = Duration::from_millis(250);
+const HEARTBEAT_EVERY: Duration = Duration::from_secs(5);
 
 pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
 
@@ -61,7 +63,14 @@ pub async fn watch(
     let sale = SaleId(message.event_id);
     let mark = read(sale, &message.position)?;
     let orders = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
-        Location::Here(replica) => follow(replica, reader, mark),
+        Location::Here(replica) => {
+            let stale = staleness::watch(entrance, &replica)?;
+            let heartbeat = message.heartbeats.then(|| Heartbeat {
+                cluster: entrance.router().cluster().cloned(),
+                due: Instant::now(),
+            });
+            until_ended(follow(replica, reader, mark, heartbeat), stale)
+        }
         Location::There(channel) => {
             let request = passed_on(message, reader, None);
             let mut client = SalesServiceClient::new(channel);
@@ -78,11 +87,36 @@ pub async fn watch(
     Ok(watched.boxed())
 }
 
-fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
-    let following = (replica, mark);
-    futures::stream::try_unfold(following, move |(replica, mut mark)| async move {
+/// The next `caught_up` message of a stream.
+struct Heartbeat {
+    cluster: Option<Cluster>,
+    due: Instant,
+}
+
+impl Heartbeat {
+    /// Returns whether the replica has been up to date since the message became due.
+    fn is_confirmed(&self, replica: &SaleHandle) -> bool {
+        match &self.cluster {
+            Some(cluster) => cluster.current_at(replica.group()) >= Some(self.due),
+            None => Instant::now() >= self.due,
+        }
+    }
+}
+
+fn follow(
+    replica: SaleHandle,
+    reader: Reader,
+    mark: OrderMark,
+    heartbeat: Option<Heartbeat>,
+) -> Orders {
+    let following = (replica, mark, heartbeat);
+    futures::stream::try_unfold(following, move |following| async move {
+        let (replica, mut mark, mut heartbeat) = following;
         let mut pause = PAUSE_LEAST;
         loop {
+            let is_confirmed = heartbeat
+                .as_ref()
+                .is_some_and(|it| it.is_confirmed(&replica));
             let look = replica.read(move |sale| {
                 let news = sale.orders_after(mark, LOOKED_AT);
                 let orders = news.orders.iter().filter_map(|id| {
@@ -91,20 +125,25 @@ fn follow(replica: SaleHandle, reader: Reader, mark: OrderMark) -> Orders {
                         .filter(|order| order.partner == reader.partner)?;
                     Some((order, particulars(sale, *id)))
                 });
-                (orders.collect::<Vec<_>>(), news.next)
+                let caught_up = is_confirmed && sale.orders_after(news.next, 1).next == news.next;
+                (orders.collect::<Vec<_>>(), news.next, caught_up)
             });
-            let (orders, next) = look.await.map_err(reads::read_failed)?;
+            let (orders, next, caught_up) = look.await.map_err(reads::read_failed)?;
             let has_moved = next != mark;
             mark = next;
-            if !orders.is_empty() {
+            if caught_up && let Some(heartbeat) = &mut heartbeat {
+                heartbeat.due = Instant::now() + HEARTBEAT_EVERY;
+            }
+            if caught_up || !orders.is_empty() {
                 let orders = orders.into_iter();
                 let told = WatchOrdersResponse {
                     orders: orders
                         .map(|(order, more)| order_message(order, Vec::new(), more))
                         .collect(),
                     position: show(replica.id(), mark),
+                    caught_up,
                 };
-                return Ok(Some((told, (replica, mark))));
+                return Ok(Some((told, (replica, mark, heartbeat))));
             }
             if !has_moved {
                 sleep(pause).await;

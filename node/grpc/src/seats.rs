@@ -27,7 +27,7 @@ use crate::ending::{ending, timed_out};
 use crate::meter::Counted;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
-use crate::{Entrance, Lane, deadline, status};
+use crate::{Entrance, Lane, deadline, staleness, status};
 
 /// Changes put into one message.
 const CHANGES_PER_MESSAGE: usize = 2000;
@@ -103,6 +103,7 @@ impl SeatsService for Seats {
         let sale = SaleId(message.event_id);
         let changes = match reads::find(&self.0, reader, sale, Consistency::Any, until).await? {
             Location::Here(replica) => {
+                let stale = staleness::watch(&self.0, &replica)?;
                 let from = Revision(message.from_revision);
                 let caught_up_by = until.min(Instant::now() + CATCH_UP_MAX);
                 let feed = loop {
@@ -114,7 +115,7 @@ impl SeatsService for Seats {
                         Err(failure) => return Err(watch_failed(failure)),
                     }
                 };
-                follow(feed)
+                until_ended(follow(feed), stale)
             }
             Location::There(channel) => {
                 let request = passed_on(message, reader, None);

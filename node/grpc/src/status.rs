@@ -167,6 +167,16 @@ fn put_off(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> S
     status
 }
 
+/// A stream cannot be kept up to date on this node.
+pub(crate) fn stale() -> Status {
+    status(
+        Code::Unavailable,
+        failure_name(FailureReason::NoLeader),
+        "this node has lost contact with the event's leader. Resume the stream on another node",
+        Some(ELECTION),
+    )
+}
+
 /// The command may still happen.
 pub fn unknown() -> Status {
     status(

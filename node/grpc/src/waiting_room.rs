@@ -312,6 +312,7 @@ impl AdmissionService for Admission {
             .rooms
             .places(reader, sale, vec![visitor], until)
             .await?;
+        crate::staleness::check(&self.rooms.entrance, sale)?;
         let known = places.into_iter().next().unwrap_or_default();
         let mut told = self.boards.watch(&self.rooms, reader, sale, visitor, known);
         told.mark_changed();
@@ -536,8 +537,7 @@ impl Watching {
                     self.is_over = position::is_last(&place);
                     Ok(WatchPlaceResponse { place: Some(place) })
                 }
-                // Its board was taken down: never while it is watched.
-                Err(_) => Err(status::failed(FailureReason::NoLeader, 0)),
+                Err(_) => Err(status::stale()),
             },
             status = &mut self.ending => Err(status),
         };

@@ -251,6 +251,7 @@ impl Live {
     /// Reads the topics that come whole, and notes those that have changed.
     async fn look(&mut self) -> Answer<()> {
         if let Some(event_id) = self.topics.event_id {
+            self.admin.must_be_current(event_id)?;
             if self.topics.queue {
                 match self.admin.read_queue(event_id).await {
                     Err(Refusal::Problem(problem)) if problem.reason == "NO_ROOM" => {

@@ -22,6 +22,7 @@ use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
+use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
@@ -30,8 +31,8 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 use tokio::sync::watch;
 use tokio_stream::wrappers::TcpListenerStream;
-use tonic::Request;
 use tonic::transport::{Channel, Endpoint};
+use tonic::{Code, Request, Streaming};
 
 use super::house::{ToldTraces, venue};
 use super::selling::best;
@@ -156,6 +157,13 @@ pub struct Town {
 impl Town {
     /// A cluster with one event open for sale.
     pub async fn open(nodes: u64, replicas: usize) -> Town {
+        let town = Town::announce(nodes, replicas).await;
+        let open = domain::command::Command::OpenSale;
+        super::house::tell(&town.nodes[0].gateway, EVENT, town.key_array(), open).await;
+        town
+    }
+
+    async fn announce(nodes: u64, replicas: usize) -> Town {
         // Founders must be known before any of them starts.
         let founders: Vec<_> = (1..=nodes)
             .map(|id| {
@@ -246,13 +254,6 @@ impl Town {
             };
             self.nodes.iter().all(knows).then_some(())
         })
-        .await;
-        super::house::tell(
-            &self.nodes[0].gateway,
-            EVENT,
-            self.key_array(),
-            domain::command::Command::OpenSale,
-        )
         .await;
     }
 
@@ -360,6 +361,76 @@ async fn any_node_sells_and_answers_for_the_one_that_has_the_sale() {
         }
         assert_eq!(seen, 3);
     }
+    town.go_down().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn streams_survive_an_election_and_end_on_a_stale_node() {
+    async fn ending<T>(mut stream: Streaming<T>) -> Code {
+        let code = until("the stream ends", async || stream.message().await.err());
+        code.await.code()
+    }
+
+    let town = Town::announce(3, 3).await;
+    let group = town.nodes[0].cluster.map().sales[&EVENT].group;
+    let leader = until("a leader", async || town.nodes[0].cluster.leader(group)).await;
+    let [leader, other, node] = [2, 0, 1].map(|step| &town.nodes[(leader as usize + step) % 3]);
+    let mut sales = SalesServiceClient::new(node.channel.clone());
+    let mut seats = SeatsServiceClient::new(node.channel.clone());
+    let mut room = AdmissionServiceClient::new(node.channel.clone());
+    let open_room = super::room::open_room(SystemWall.now_ms());
+    super::house::tell(&node.gateway, EVENT, town.key_array(), open_room).await;
+    let visitor = Bytes::from_static(&[7; 16]);
+    let join = JoinRequest {
+        event_id: EVENT,
+        visitor: visitor.clone(),
+        ..Default::default()
+    };
+    room.join(town.ask(join)).await.unwrap();
+
+    let orders = |heartbeats| {
+        town.ask(WatchOrdersRequest {
+            event_id: EVENT,
+            position: String::new(),
+            heartbeats,
+        })
+    };
+    let changes = || {
+        town.ask(WatchSeatsRequest {
+            event_id: EVENT,
+            from_revision: 0,
+        })
+    };
+    let place = || {
+        town.ask(WatchPlaceRequest {
+            event_id: EVENT,
+            visitor: visitor.clone(),
+        })
+    };
+    let mut plain = sales
+        .watch_orders(orders(false))
+        .await
+        .unwrap()
+        .into_inner();
+    let mut beating = sales.watch_orders(orders(true)).await.unwrap().into_inner();
+    assert!(beating.message().await.unwrap().unwrap().caught_up);
+    let seat_stream = seats.watch_seats(changes()).await.unwrap().into_inner();
+    let place_stream = room.watch_place(place()).await.unwrap().into_inner();
+
+    leader.cluster.shutdown().await;
+    assert!(beating.message().await.unwrap().unwrap().caught_up);
+
+    other.cluster.shutdown().await;
+    let codes = [
+        ending(beating).await,
+        ending(seat_stream).await,
+        ending(place_stream).await,
+        plain.message().await.expect_err("no heartbeats").code(),
+        sales.watch_orders(orders(false)).await.unwrap_err().code(),
+        seats.watch_seats(changes()).await.unwrap_err().code(),
+        room.watch_place(place()).await.unwrap_err().code(),
+    ];
+    assert_eq!(codes, [Code::Unavailable; 7]);
     town.go_down().await;
 }
 

@@ -343,6 +343,7 @@ async fn whoever_follows_orders_hears_of_each_and_of_each_change() {
     let follow = |position: &str| WatchOrdersRequest {
         event_id: EVENT,
         position: position.to_owned(),
+        heartbeats: false,
     };
     let mut feed = sales
         .watch_orders(house.ask(follow("")))
@@ -372,6 +373,12 @@ async fn whoever_follows_orders_hears_of_each_and_of_each_change() {
         .into_inner();
     let missed = later.message().await.expect("goes on").expect("is told");
     assert_eq!(missed, second);
+    let mut with_heartbeats = follow(&first.position);
+    with_heartbeats.heartbeats = true;
+    let job = sales.watch_orders(house.ask(with_heartbeats)).await;
+    let backlog = job.unwrap().into_inner().message().await.unwrap().unwrap();
+    assert_eq!(backlog.orders, missed.orders);
+    assert!(backlog.caught_up && !missed.caught_up);
     for position in ["soon", "1.0.0.0"] {
         let wrong = sales.watch_orders(house.ask(follow(position))).await;
         let refused = wrong.expect_err("is not this event's");

@@ -48,9 +48,15 @@ async fn gathering_by(rules: SaleRules) -> (House, AdmissionServiceClient<Channe
     house
         .tell_of(NIGHT, Command::SetRules(Box::new(rules)))
         .await;
+    house.tell_of(NIGHT, open_room(NOW_MS)).await;
+    let client = AdmissionServiceClient::new(house.channel.clone());
+    (house, client)
+}
+
+pub(super) fn open_room(now_ms: u64) -> Command<'static> {
     let plan = Plan {
-        lobby_at_ms: NOW_MS - 60_000,
-        open_at_ms: OPENS_AT_MS,
+        lobby_at_ms: now_ms - 60_000,
+        open_at_ms: now_ms + (OPENS_AT_MS - NOW_MS),
         seed: Seed([1; 32]),
         waits_for_beacon: false,
         pass_life_ms: 600_000,
@@ -62,11 +68,7 @@ async fn gathering_by(rules: SaleRules) -> (House, AdmissionServiceClient<Channe
             weight: 1,
         }],
     };
-    house
-        .tell_of(NIGHT, Command::OpenRoom(Box::new(plan)))
-        .await;
-    let client = AdmissionServiceClient::new(house.channel.clone());
-    (house, client)
+    Command::OpenRoom(Box::new(plan))
 }
 
 fn id(visitor: u128) -> Id {

@@ -10,14 +10,18 @@ use onsale_engine::routing::peer::Reader;
 use proto::channel::v1::Place;
 use tokio::sync::watch;
 use tokio::time::Instant;
+use tonic::Code;
 
 use super::VISITORS_MAX;
 use super::reader::Rooms;
+use crate::staleness;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Looks at an empty board before it is taken down.
 const EMPTY_LOOKS: u32 = 5;
 const READ_LIMIT: Duration = Duration::from_secs(2);
+/// How long reads may go unanswered before the streams end.
+const UNANSWERED_MAX: Duration = Duration::from_secs(10);
 
 type Key = (SaleId, u32);
 
@@ -91,18 +95,28 @@ impl Board {
 /// Looks until nobody watches any more.
 async fn look(boards: Watchers, board: Arc<Board>, rooms: Rooms, reader: Reader, sale: SaleId) {
     let mut empty = 0;
+    let mut answered_at = Instant::now();
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
         let watched = board.take();
-        match watched.is_empty() {
-            true => empty += 1,
-            false => empty = 0,
+        if watched.is_empty() {
+            empty += 1;
+            answered_at = Instant::now();
+        } else {
+            empty = 0;
         }
         for part in watched.chunks(VISITORS_MAX) {
             let visitors = part.iter().map(|watched| watched.visitor).collect();
             let until = Instant::now() + READ_LIMIT;
-            // Without an answer the next look tries again; the last word stands until then.
-            if let Ok(places) = rooms.places(reader, sale, visitors, until).await {
+            let places = rooms.places(reader, sale, visitors, until).await;
+            if let Err(status) = &places
+                && matches!(status.code(), Code::Unavailable | Code::DeadlineExceeded)
+            {
+                // The next look tries again.
+                break;
+            }
+            answered_at = Instant::now();
+            if let Ok(places) = places {
                 for (watched, place) in part.iter().zip(places) {
                     watched.tell.send_if_modified(|known| {
                         let is_new = *known != place;
@@ -112,7 +126,11 @@ async fn look(boards: Watchers, board: Arc<Board>, rooms: Rooms, reader: Reader,
                 }
             }
         }
-        board.put_back(watched);
+        // Dropping the senders ends their streams.
+        if answered_at.elapsed() < UNANSWERED_MAX && staleness::check(&rooms.entrance, sale).is_ok()
+        {
+            board.put_back(watched);
+        }
         let mut boards = boards.lock();
         if empty >= EMPTY_LOOKS && board.lock().is_empty() {
             boards.remove(&(sale, reader.partner.0));

@@ -216,6 +216,7 @@ async fn open(local: &Local, provider: &Running) -> anyhow::Result<Shop> {
     let follow = WatchOrdersRequest {
         event_id: event.event_id,
         position: String::new(),
+        heartbeats: false,
     };
     let mut feed = sales.watch_orders(follow).await?.into_inner();
     let told = Arc::clone(&waiting);

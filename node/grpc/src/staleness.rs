@@ -1,0 +1,34 @@
+//! Refuses and ends streams whose replica is out of date, because a client cannot tell them from quiet ones.
+
+use actors::SaleHandle;
+use domain::ids::SaleId;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, pending};
+use tonic::Status;
+
+use crate::{Entrance, status};
+
+/// Fails if this node answers reads of the event from a stale replica.
+pub(crate) fn check(entrance: &Entrance, sale: SaleId) -> Result<(), Status> {
+    let router = entrance.router();
+    if let (Some(cluster), Some(replica)) = (router.cluster(), router.replica(sale))
+        && router.has_caught_up(&replica)
+        && cluster.is_stale(replica.group())
+    {
+        return Err(status::stale());
+    }
+    Ok(())
+}
+
+/// Fails if the replica is stale. Otherwise, returns a future that resolves when it becomes so.
+pub(crate) fn watch(
+    entrance: &Entrance,
+    replica: &SaleHandle,
+) -> Result<BoxFuture<'static, Status>, Status> {
+    check(entrance, replica.id())?;
+    let Some(cluster) = entrance.router().cluster() else {
+        return Ok(pending().boxed());
+    };
+    let stale = cluster.clone().until_stale(replica.group());
+    Ok(stale.map(|()| status::stale()).boxed())
+}
