@@ -222,8 +222,8 @@ fn faults(node: &NodeView, look: &Look) -> Vec<String> {
             let faults = FAULTS.iter().filter(|(name, _)| is_set(name));
             found.extend(faults.map(|(_, words)| (*words).to_owned()));
             // Every node misses one that is gone: saying so would bury the cause.
-            if look.groups.silent_nodes.is_empty() && is_set("onsale_cluster_silent_peers") {
-                found.push("cannot reach a peer".to_owned());
+            if look.groups.silent_nodes.is_empty() {
+                found.extend(connection_fault(scrape, look.metrics.values().flatten()));
             }
         }
         Some(Err(error)) if !is_silent => found.push(format!("returns no metrics: {error}")),
@@ -231,6 +231,25 @@ fn faults(node: &NodeView, look: &Look) -> Vec<String> {
     }
     let said = found.iter().map(|fault| format!("node {id} {fault}"));
     said.collect()
+}
+
+/// Describes a node's failing connections, unless another node has more. Both ends report each failure.
+fn connection_fault<'a>(
+    node: &Scrape,
+    mut all: impl Iterator<Item = &'a Scrape>,
+) -> Option<String> {
+    let count = |of: &Scrape, name: &str| of.sum(name).unwrap_or(0.0) as u64;
+    let inbound = |of: &Scrape| count(of, "onsale_cluster_unreachable_from_peers");
+    let total = |of: &Scrape| inbound(of) + count(of, "onsale_cluster_silent_peers");
+    if total(node) == 0 || all.any(|other| total(other) > total(node)) {
+        return None;
+    }
+    Some(match inbound(node) {
+        0 => "cannot reach a peer".to_owned(),
+        peers => format!(
+            "cannot be reached by {peers} of its peers: check its firewall and peer address"
+        ),
+    })
 }
 
 fn group_faults(list: &GroupList) -> Vec<String> {
@@ -265,6 +284,26 @@ mod tests {
     use onsale_api::responses::{GroupView, MemberView, NodeList};
 
     use super::*;
+
+    #[test]
+    fn failing_connections_are_blamed_on_their_common_end() {
+        let faults = |nodes: [(u32, u32); 3]| {
+            let all = nodes.map(|(silent, from)| Scrape::read(&format!(
+                "onsale_cluster_silent_peers {silent}\nonsale_cluster_unreachable_from_peers {from}\n"
+            )));
+            all.each_ref()
+                .map(|node| connection_fault(node, all.iter()).unwrap_or_default())
+        };
+        let blocked = "cannot be reached by 2 of its peers: check its firewall and peer address";
+        assert_eq!(faults([(1, 0), (1, 0), (0, 2)]), ["", "", blocked]);
+        for others in [(0, 1), (1, 0)] {
+            assert_eq!(
+                faults([others, others, (2, 0)]),
+                ["", "", "cannot reach a peer"]
+            );
+        }
+        assert_eq!(faults([(0, 0); 3]), [""; 3]);
+    }
 
     #[test]
     fn faults_of_nodes_and_groups_are_named() {
