@@ -160,6 +160,11 @@ impl Till {
             85..93 => self.change_mind(),
             93..95 => _ = self.ask(Command::SetPrices(prices::list(self.now_ms as u8, 2))),
             95 => self.pay_for_nothing(),
+            96 if self.asked.is_multiple_of(4) => {
+                let (since_ms, to_ms) = (self.now_ms - 60_000, self.now_ms + 120_000);
+                self.ask(Service::SkipGap { since_ms, to_ms }.into());
+                self.now_ms = to_ms;
+            }
             96 => self.now_ms += 120_000,
             97 => self.send_back(),
             _ => self.restart()?,

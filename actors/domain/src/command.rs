@@ -114,6 +114,7 @@ mod set_schedule;
 mod set_ticket_secret;
 mod settle_debts;
 mod settle_season;
+mod skip_gap;
 mod start_payment;
 mod stop_refund;
 mod sweep_orders;

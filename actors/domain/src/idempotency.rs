@@ -9,6 +9,9 @@
 //! again; before log level 2 it raised the watermark, too. Rejections of the key itself (`KeyReused`, `KeyExpired`,
 //! `KeyFromFuture`, `KeyMissing`) are not remembered: they say nothing about the request.
 //!
+//! From log level 4 on, only the leader refuses keys from the future, because log time lags while the clock is
+//! provisional. Such a key is remembered for 24 h from its own time, and expires no keys of the present.
+//!
 //! Two queues of slots in insertion sequence and one index over both. The queues are state, the
 //! index is a cache. Called by `Sale::apply` before and after each command, and by `hopeless`.
 
@@ -33,7 +36,7 @@ use slot::{Key, RejectionSlot, SuccessSlot};
 /// How long a success is remembered, log time.
 pub const REMEMBERED_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// How far a key may be ahead of log time.
+/// How far a key may be ahead of log time without being from the future.
 pub const AHEAD_MAX_MS: u64 = 5 * 60 * 1000;
 
 /// Rejections remembered, and the least number of successes.
@@ -65,6 +68,7 @@ pub(crate) struct Idempotency {
     watermarks: Vec<Watermark>,
     /// Before log level 2 forgotten rejections raise the watermark.
     marks_rejections: bool,
+    accepts_future_keys: bool,
 }
 
 /// What is remembered at one moment.
@@ -105,6 +109,11 @@ fn place(reference: u32, first: u32) -> usize {
     ((reference >> 1).wrapping_sub(first) & NUMBER_MASK) as usize
 }
 
+#[inline]
+fn is_future(made_at_ms: u64, now_ms: u64) -> bool {
+    made_at_ms > now_ms.saturating_add(AHEAD_MAX_MS)
+}
+
 impl Idempotency {
     pub(crate) fn new(seed: u64, seats: u32) -> Idempotency {
         Idempotency {
@@ -117,12 +126,14 @@ impl Idempotency {
             index: Generations::default(),
             watermarks: Vec::new(),
             marks_rejections: true,
+            accepts_future_keys: false,
         }
     }
 
     /// See `Sale::raise_level`.
     pub(crate) fn raise_level(&mut self, level: u32) {
         self.marks_rejections = !Feature::OldKeysStayUsable.is_active_at(level);
+        self.accepts_future_keys = Feature::ProvisionalTime.is_active_at(level);
     }
 
     /// See `Sale::warm`.
@@ -198,14 +209,36 @@ impl Idempotency {
                 };
             }
         }
-        if key.made_at_ms() > now_ms.saturating_add(AHEAD_MAX_MS) {
+        let made_at_ms = key.made_at_ms();
+        if is_future(made_at_ms, now_ms) && !self.accepts_future_keys {
             return Recall::Refused(Rejection::KeyFromFuture);
         }
         match self.watermark(partner) {
-            Some(watermark_ms) if key.made_at_ms() <= watermark_ms => {
+            Some(watermark_ms)
+                if made_at_ms <= watermark_ms
+                    && self.may_be_forgotten(made_at_ms, watermark_ms, now_ms) =>
+            {
                 Recall::Refused(Rejection::KeyExpired)
             }
             _ => Recall::Fresh,
+        }
+    }
+
+    /// Judges a key below its watermark. A watermark in the future may come from a wrong clock, so keys of the present
+    /// are then compared with how far back the table reaches.
+    #[cold]
+    fn may_be_forgotten(&self, made_at_ms: u64, watermark_ms: u64, now_ms: u64) -> bool {
+        if !self.accepts_future_keys
+            || !is_future(watermark_ms, now_ms)
+            || is_future(made_at_ms, now_ms)
+        {
+            return true;
+        }
+        match self.successes.first() {
+            Some(oldest) if self.successes.len() >= self.successes_max => {
+                made_at_ms <= oldest.at_ms
+            }
+            _ => !is_future(made_at_ms, now_ms.saturating_sub(REMEMBERED_MS)),
         }
     }
 
@@ -263,8 +296,11 @@ impl Idempotency {
     /// Whether something is to be forgotten, which may make other keys ones that nobody knows of.
     #[inline]
     pub(crate) fn has_old(&self, now_ms: u64) -> bool {
-        let oldest = self.successes.first();
-        oldest.is_some_and(|oldest| oldest.at_ms.saturating_add(REMEMBERED_MS) <= now_ms)
+        let is_old = |at_ms: u64| at_ms.saturating_add(REMEMBERED_MS) <= now_ms;
+        self.successes.first().is_some_and(|oldest| {
+            let made_at_ms = oldest.key.made_at_ms();
+            is_old(oldest.at_ms) && (!is_future(made_at_ms, oldest.at_ms) || is_old(made_at_ms))
+        })
     }
 
     #[inline(never)]

@@ -306,6 +306,9 @@ commands! {
     124 ResendOrder "resend_order" Operator Neither Remembered Other 3 =>
         { order: OrderId }
         seasons: Ok(()), apply: sale.resend_order(partner, *order);
+    129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
+        { since_ms: u64, to_ms: u64 }
+        seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);
     130 Import "import" Operator Frees Repeated Other 3 =>
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(request, *id, step, changes);

@@ -195,6 +195,13 @@ impl Seating {
         hold.seats
     }
 
+    /// Moves the time from which a hold's lifetime is counted.
+    pub(crate) fn postpone_start(&mut self, id: HoldId, by_ms: u64) {
+        if let Some(kept) = self.holds.get_mut(id.0) {
+            kept.hold.placed_at_ms = kept.hold.placed_at_ms.saturating_add(by_ms);
+        }
+    }
+
     /// Frees a part of the hold's seats. Returns them, and how many the hold has left.
     pub(crate) fn part(&mut self, Earmark { hold }: Earmark, parted: Parted) -> (SeatRuns, u32) {
         let Parted { freed, kept } = parted;

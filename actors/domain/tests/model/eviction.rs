@@ -211,6 +211,46 @@ fn successes_are_kept_for_65536_entries() {
 }
 
 #[test]
+fn key_from_provisional_time_is_remembered_after_the_confirmation() {
+    let (mut sale, real_ms) = (sale(), 400 * HOUR_MS);
+    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    let open = step(real_ms, 1, Action::Open);
+    let first = apply(&mut sale, HOUR_MS, &open);
+    assert!(matches!(first, Outcome::Done(_)));
+    assert_eq!(apply(&mut sale, real_ms + HOUR_MS, &open), first);
+    let expired = Outcome::Rejected(Rejection::KeyExpired);
+    assert_eq!(apply(&mut sale, real_ms + 24 * HOUR_MS, &open), expired);
+}
+
+#[test]
+fn forgotten_key_from_the_future_expires_no_new_keys() {
+    let mut sale = sale();
+    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    let future = step(20_000 * HOUR_MS, 1, Action::Open);
+    apply(&mut sale, HOUR_MS, &future);
+    let toggle = |n: u64| {
+        let action = if n.is_multiple_of(2) {
+            Action::Pause
+        } else {
+            Action::Resume
+        };
+        step(HOUR_MS + n, n + 2, action)
+    };
+    for n in 0..66_000 {
+        let outcome = apply(&mut sale, HOUR_MS + n, &toggle(n));
+        assert!(matches!(outcome, Outcome::Done(_)), "{n}: {outcome:?}");
+    }
+    for at_ms in [2 * HOUR_MS, 50 * HOUR_MS] {
+        for forgotten in [&future, &toggle(0)] {
+            let expired = Outcome::Rejected(Rejection::KeyExpired);
+            assert_eq!(apply(&mut sale, at_ms, forgotten), expired);
+        }
+    }
+    let outcome = apply(&mut sale, 50 * HOUR_MS, &toggle(48 * HOUR_MS));
+    assert!(matches!(outcome, Outcome::Done(_)));
+}
+
+#[test]
 fn keys_are_checked_by_name() {
     let mut sale = sale();
     let now = 50 * HOUR_MS;

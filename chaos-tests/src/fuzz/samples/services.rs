@@ -94,6 +94,7 @@ pub(super) fn all() -> Vec<Service> {
         JoinGroup { order: OrderId(36), name: text("G") },
         PostponeEvent { starts_at_ms: 14, answer_until_ms: 13 },
         SweepOrders,
+        SkipGap { since_ms: 16, to_ms: 17 },
         CancelEvent,
         SetPrivacy { terms: Arc::new(Terms { real_names: true, ..Terms::default() }) },
         RecordCheck { envelope: 2, is_match: false },

@@ -38,6 +38,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
         | LoadShedding | Team | AbridgedPriceLists | LedgerDigest => vec![],
+        // It makes a difference only after a jump of the clock.
+        ProvisionalTime => vec![],
         // Additions, which do nothing until somebody uses them.
         Listings | EventEditing | Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | BlockPurposes
         | PairedPhones | Branding | Series | Imports | LeavingTestMode | ExtendedPolicies | PromoCodeUses

@@ -122,6 +122,27 @@ fn outcome(shop: &Shop, order: OrderId) -> (bool, i64) {
 }
 
 #[test]
+fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
+    let (mut shop, old_hold, _) = checkout(POLICY, TRANSFER);
+    let since_ms = shop.now_ms;
+    shop.now_ms += 1_000;
+    let hold = shop.hold(0, 1, "");
+    let order = start(&mut shop, hold, TRANSFER).unwrap();
+    let to_ms = shop.now_ms + 9 * DAY_MS;
+    for _ in 0..2 {
+        shop.serve(Service::SkipGap { since_ms, to_ms }).unwrap();
+        shop.now_ms = to_ms;
+    }
+    assert!(shop.sale.hold(old_hold).is_none());
+    let left_ms = payment(&shop, order).slow_deadline_ms() - to_ms;
+    assert_eq!(left_ms.div_ceil(DAY_MS), 7);
+    pass(&mut shop, 6);
+    assert!(shop.sale.hold(hold).is_some());
+    book(&mut shop, order, "line 1", euros(PRICE));
+    assert_eq!(outcome(&shop, order), (true, 0));
+}
+
+#[test]
 fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
     for delay in [0, 1] {
         let (mut shop, hold, order) = checkout(POLICY, CARD);

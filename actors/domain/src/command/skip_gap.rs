@@ -1,0 +1,76 @@
+//! `SkipGap`: moves log time across a gap that has been confirmed. Holds that were placed in provisional time, and the
+//! payments awaited for them, keep the time that they had left. Older holds did wait through the gap.
+
+use std::collections::BTreeSet;
+
+use super::service::{Served, served};
+use crate::bounds::TIME_MAX_MS;
+use crate::change::Change;
+use crate::hold::Hold;
+use crate::ids::HoldId;
+use crate::orders::{Payment, Payments, Stage, Wait};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn skip_gap(
+        &mut self,
+        since_ms: u64,
+        to_ms: u64,
+        changes: &mut Vec<Change>,
+    ) -> Served {
+        let gap_ms = to_ms.min(TIME_MAX_MS).saturating_sub(self.now_ms);
+        if gap_ms == 0 {
+            return served();
+        }
+        // A pinned hold has no deadline.
+        let is_recent =
+            |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
+        let payments = self.orders.payments().into_iter().flat_map(Payments::all);
+        let (orders, awaited): (BTreeSet<_>, BTreeSet<HoldId>) = payments
+            .filter(|payment| payment.stage == Stage::Awaiting)
+            .filter(|payment| self.seating.hold(payment.hold).is_some_and(is_recent))
+            .map(|payment| (payment.order, payment.hold))
+            .unzip();
+        // A reservation ends on the date that the clerk chose.
+        let is_reservation = |hold: &Hold| {
+            hold.buyer.0 == 0 && self.seating.is_overlong(hold) && !awaited.contains(&hold.id)
+        };
+        let holds = self
+            .seating
+            .holds_where(|hold| is_recent(hold) && !is_reservation(hold));
+        let holds = Vec::from_iter(holds.iter().map(|hold| (hold.id, hold.partner)));
+
+        self.changing = true;
+        self.now_ms = self.now_ms.saturating_add(gap_ms);
+        for (id, partner) in holds {
+            if let Ok(held) = self.seating.check_hold(id, partner) {
+                let deadline_ms = held.hold().deadline_ms.saturating_add(gap_ms);
+                self.move_deadline(held, deadline_ms, changes);
+                self.seating.postpone_start(id, gap_ms);
+            }
+        }
+        for order in orders {
+            self.change_payment(order, |payment| postpone(payment, gap_ms));
+        }
+        self.expire_due(changes);
+        self.pass_room_time(changes);
+        self.open_with_window(changes);
+        served()
+    }
+}
+
+/// The payment's start stays, because some providers find a payment by it.
+fn postpone(payment: &mut Payment, gap_ms: u64) {
+    let Some(details) = payment.details.as_deref_mut() else {
+        return;
+    };
+    let reminder = match &mut details.wait {
+        Wait::Running { remind_at_ms } => remind_at_ms.as_mut(),
+        Wait::NotStarted | Wait::Ended { .. } => None,
+    };
+    let due = details.transfer.as_mut().map(|it| &mut it.due_ms);
+    let times = [Some(&mut details.keep_until_ms), due, reminder];
+    for at_ms in times.into_iter().flatten().filter(|at_ms| **at_ms > 0) {
+        *at_ms = at_ms.saturating_add(gap_ms);
+    }
+}
