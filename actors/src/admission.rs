@@ -375,6 +375,8 @@ fn thousandths(part: Duration, whole: Duration) -> u64 {
 struct Throttle {
     per_minute: Option<u32>,
     limiter: Option<Limiter>,
+    /// The limiter would wait for a clock that has been stepped back from this reading.
+    read_ms: u64,
 }
 
 type Limiter = RateLimiter<NotKeyed, InMemoryState, Disciplined, NoOpMiddleware<Duration>>;
@@ -406,11 +408,13 @@ impl Throttle {
         Throttle {
             per_minute,
             limiter,
+            read_ms: clock.now_ms(),
         }
     }
 
     fn set(&mut self, per_minute: Option<u32>, clock: &Arc<dyn Clock>) {
-        if self.per_minute != per_minute {
+        let before_ms = std::mem::replace(&mut self.read_ms, clock.now_ms());
+        if self.per_minute != per_minute || self.read_ms < before_ms {
             *self = Throttle::new(per_minute, clock);
         }
     }

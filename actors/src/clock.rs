@@ -1,8 +1,7 @@
 //! The node's disciplined clock: the one source of the stamps that leaders put on batches.
 //!
-//! It starts from the median of the wall clocks of a majority of nodes, then advances by the
-//! node's own monotonic clock, slewed towards later medians by at most 1 %, never stepped. A wall
-//! clock that jumps therefore neither expires a hold nor revives one.
+//! It advances by the node's monotonic clock, and is slewed towards the nodes' wall clocks by at most 1 %. A wall clock
+//! that jumps therefore neither expires a hold nor revives one. The node steps it only to a time that is confirmed.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,6 +24,38 @@ pub trait Clock: Send + Sync + 'static {
     fn is_set(&self) -> bool {
         true
     }
+
+    /// Returns whether the real time may be later than `latest_ms`, so that no key can be called too new.
+    #[doc(hidden)]
+    fn may_be_slow(&self) -> bool {
+        false
+    }
+
+    /// Offers a caller's time as confirmation of a provisional one. A sale does so if it must otherwise refuse the call.
+    #[doc(hidden)]
+    fn hear_caller(&self, _caller_ms: u64) {}
+
+    /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
+    #[doc(hidden)]
+    fn gap_after(&self, _at_ms: u64) -> Option<Gap> {
+        None
+    }
+}
+
+/// A step forward that ended a provisional time. All times are Unix milliseconds.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gap {
+    /// The start of the provisional time.
+    pub since_ms: u64,
+    pub from_ms: u64,
+    pub to_ms: u64,
+}
+
+/// Returns whether a test has planted the bug of believing the node's own wall clock.
+#[doc(hidden)]
+pub fn believes_own_clock() -> bool {
+    planted(Bug::WallClockStamps)
 }
 
 /// Milliseconds of correction per second at most.
@@ -53,6 +84,14 @@ impl DisciplinedClock {
         if let Ok(mut state) = self.state.lock() {
             state.follow(elapsed_ms, median_ms);
             self.is_set.store(true, Ordering::Release);
+        }
+    }
+
+    /// Moves the clock at once, in either direction. A clock that was not set stays so.
+    #[doc(hidden)]
+    pub fn step(&self, to_ms: u64) {
+        if let Ok(mut state) = self.state.lock() {
+            state.step(self.elapsed_ms(), to_ms);
         }
     }
 
@@ -147,14 +186,15 @@ impl Discipline {
         (self.heard_ms, self.heard_at_ms) = (latest_ms, elapsed_ms);
     }
 
+    fn step(&mut self, elapsed_ms: u64, to_ms: u64) {
+        (self.read_ms, self.read_at_ms, self.behind_ms) = (to_ms, elapsed_ms, 0);
+    }
+
     pub fn follow(&mut self, elapsed_ms: u64, median_ms: u64) {
         let now_ms = self.now_ms(elapsed_ms);
         if !self.followed || planted(Bug::WallClockStamps) {
             self.followed = true;
-            self.read_ms = median_ms;
-            self.read_at_ms = elapsed_ms;
-            self.behind_ms = 0;
-            return;
+            return self.step(elapsed_ms, median_ms);
         }
         let difference = i128::from(median_ms) - i128::from(now_ms);
         self.behind_ms = i64::try_from(difference).unwrap_or(0);

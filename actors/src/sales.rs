@@ -455,15 +455,19 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
     let mut lookout = Lookout::new(rush, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut last_ms = 0;
     for number in (0..RUSHED_REMIND_TICKS).cycle() {
         let is_due = number % REMIND_TICKS == 0;
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.around.clock.now_ms();
+        // After a step of the clock, every alarm has to be set again.
+        let before_ms = std::mem::replace(&mut last_ms, now_ms);
+        let has_stepped = now_ms.abs_diff(before_ms) > 1_000;
         let reminds = number == 0 || is_due && !sales.around.rush.is_on();
         let mut lacking_tasks = Vec::new();
         sales.around.active.for_each(|sale| {
-            sale.tick(now_ms);
+            sale.tick(if has_stepped { u64::MAX - 1 } else { now_ms });
             if reminds {
                 sale.remind();
             }

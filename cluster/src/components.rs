@@ -109,6 +109,24 @@ pub trait WallClock: Send + Sync + 'static {
     fn now_ns(&self) -> u64 {
         self.now_ms().saturating_mul(1_000_000)
     }
+
+    /// Returns the time for whatever is stored or cannot be undone. It follows a jump only once that is confirmed.
+    #[doc(hidden)]
+    fn confirmed_ms(&self) -> u64 {
+        self.now_ms()
+    }
+
+    /// Returns whether `confirmed_ms` is known to be the present.
+    #[doc(hidden)]
+    fn is_confirmed(&self) -> bool {
+        true
+    }
+
+    /// Returns the uncorrected system time, which peers compare with theirs.
+    #[doc(hidden)]
+    fn system_ms(&self) -> u64 {
+        self.now_ms()
+    }
 }
 
 /// Ends the process: production aborts, a simulation marks the node as crashed.

@@ -7,20 +7,23 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use cluster::group::Proposed;
 use domain::Feature;
-use domain::command::{Command, Request, Seats};
+use domain::command::{Command, Request, Seats, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::outcome::Outcome;
 use domain::rejection::Rejection;
 use prost::Message as _;
 use proto::log::v1 as log;
 use tokio::time::Instant;
 
-use super::answering::{Piece, fail_calls, split_calls};
+use super::ahead::AHEAD_OF_LOG_MAX_MS;
+use super::answering::{Answering, Piece, fail_calls, split_calls};
 use super::in_flight::InFlight;
 use super::message::{Import, Note};
 use super::owner::{Owner, State, Waiting};
 #[cfg(feature = "bugs")]
 use crate::bugs::{Bug, planted};
 use crate::calls::Calls;
+use crate::clock::Gap;
 use crate::codec::answer::{At, FailureReason, put_failed, put_rejected};
 use crate::codec::document;
 use crate::codec::entry::CommandsPart;
@@ -51,6 +54,7 @@ const SLOW_COMMITS_MIN: u8 = 8;
 impl Owner {
     pub(super) fn close_batches(&mut self) {
         self.retry_stalled();
+        self.skip_gap();
         // What comes before the clock is set waits: a wrong stamp would end holds early, for good.
         while self.term.is_some()
             && self.around.clock.is_set()
@@ -282,7 +286,7 @@ impl Owner {
         };
         let part = CommandsPart {
             sale_id: self.id.0,
-            at_ms: self.time.stamp(self.around.clock.now_ms()),
+            at_ms: self.stamp(),
             proposer: self.around.proposer,
             proposal,
             count: commands as u32,
@@ -316,10 +320,17 @@ impl Owner {
             _ if self.stalled.is_some() || !self.around.clock.is_set() => Some(FailureReason::Busy),
             _ => None,
         };
-        let is_sound = document::from_proto(&document, &mut self.scratch).is_ok();
-        if let Some(reason) = refused.or((!is_sound).then_some(FailureReason::BadRequest)) {
-            caller.answer_failed(reason, 0);
-            return;
+        let request = document::from_proto(&document, &mut self.scratch);
+        let (partner, key) = match (refused, request.map(|it| (it.partner, it.key))) {
+            (Some(reason), _) => return caller.answer_failed(reason, 0),
+            (None, Err(_)) => return caller.answer_failed(FailureReason::BadRequest, 0),
+            (None, Ok(asked)) => asked,
+        };
+        if key.made_at_ms() > self.now_ms().saturating_add(AHEAD_OF_LOG_MAX_MS)
+            && self.is_ahead(partner, key)
+        {
+            let outcome = Outcome::Rejected(Rejection::KeyFromFuture);
+            return Answering::new(vec![caller]).put(At::default(), &outcome);
         }
         let proposal = self.next_proposal;
         self.next_proposal += 1;
@@ -336,7 +347,7 @@ impl Owner {
     }
 
     fn entry(&mut self, proposal: u64, body: log::part::Body) -> Bytes {
-        let at_ms = self.time.stamp(self.around.clock.now_ms());
+        let at_ms = self.stamp();
         let part = log::Part {
             sale_id: self.id.0,
             at_ms,
@@ -410,12 +421,44 @@ impl Owner {
         {
             return;
         }
+        self.expiring = true;
+        self.propose_own(Command::ExpireHolds);
+    }
+
+    /// Returns the time of the next entry. It stays before a gap until `SkipGap` has been proposed.
+    fn stamp(&mut self) -> u64 {
+        // The clock publishes a gap before it steps, so the time has to be read first.
+        let clock_ms = self.around.clock.now_ms();
+        let at_ms = self.gap().map_or(clock_ms, |gap| gap.from_ms);
+        self.time.stamp(at_ms)
+    }
+
+    fn gap(&self) -> Option<Gap> {
+        let gap = self.around.clock.gap_after(self.time.last_ms())?;
+        let is_live = matches!(self.state, State::Live { .. });
+        (is_live && Feature::ProvisionalTime.is_active_at(self.level.get())).then_some(gap)
+    }
+
+    /// Proposes `SkipGap` if the sale was used in a provisional time that has since been confirmed.
+    fn skip_gap(&mut self) {
+        if self.term.is_some()
+            && self.stalled.is_none()
+            && let Some(Gap {
+                since_ms, to_ms, ..
+            }) = self.gap()
+        {
+            self.propose_own(Service::SkipGap { since_ms, to_ms }.into());
+            self.time.see(to_ms);
+        }
+    }
+
+    fn propose_own(&mut self, command: Command<'_>) {
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
             key: IdempotencyKey(0),
             hash: 0,
-            command: Command::ExpireHolds,
+            command,
         };
         let mut batch = Batch {
             commands: 1,
@@ -423,7 +466,6 @@ impl Owner {
             ..Batch::default()
         };
         if record::encode(&request, &mut batch.records).is_ok() {
-            self.expiring = true;
             self.propose(batch);
         }
     }

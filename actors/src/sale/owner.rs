@@ -342,7 +342,10 @@ impl Owner {
 
     /// The time by which this node decides about the sale.
     pub(super) fn now_ms(&self) -> u64 {
-        self.time.now_ms(self.around.clock.now_ms())
+        let clock = &self.around.clock;
+        // Leader tasks act on this time, so an unchecked clock must not advance it.
+        let clock_ms = if clock.is_set() { clock.now_ms() } else { 0 };
+        self.time.now_ms(clock_ms)
     }
 
     /// Asks for a tick when the first deadline may have passed: a hold's, or a caller's.

@@ -23,6 +23,11 @@ impl SaleTime {
         }
     }
 
+    /// Returns the latest stamp that was seen or made.
+    pub fn last_ms(&self) -> u64 {
+        self.last_ms
+    }
+
     /// The time by which this leader decides.
     pub fn now_ms(&self, clock_ms: u64) -> u64 {
         if clock_ms >= self.last_ms {

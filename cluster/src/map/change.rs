@@ -64,7 +64,7 @@ impl MapChanger {
             changes: vec![MapChange {
                 proposer: self.proposer,
                 proposal,
-                at_ms: self.wall.now_ms(),
+                at_ms: self.wall.confirmed_ms(),
                 record,
                 change: Some(change),
             }],

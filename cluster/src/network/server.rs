@@ -90,7 +90,7 @@ impl PeerService for PeerServer {
         _: Request<pb::GetClockRequest>,
     ) -> Result<Response<pb::GetClockResponse>, Status> {
         Ok(Response::new(pb::GetClockResponse {
-            wall_ms: self.components.wall.now_ms(),
+            wall_ms: self.components.wall.system_ms(),
         }))
     }
 
@@ -119,7 +119,7 @@ impl PeerService for PeerServer {
                 groups: able.into_iter().collect(),
             }),
             clock: Some(pb::GetClockResponse {
-                wall_ms: self.components.wall.now_ms(),
+                wall_ms: self.components.wall.system_ms(),
             }),
             digests: asked.map(|asked| pb::ListDigestsResponse {
                 groups: self.check.tell(&self.replicas, &asked.known),

@@ -1,7 +1,35 @@
-//! What a peer's wall clock shows, from one question and its round trip. Kept with the moment of the
-//! answer and not as a distance from this node's wall clock, which may jump in between.
+//! The node's clock, the note of its last confirmed time, and what the peers' wall clocks show.
+//!
+//! A peer's time is kept with the moment of its answer, not as a distance from this node's wall clock, which may jump.
 
+use std::io;
+use std::sync::Arc;
 use std::time::Duration;
+
+use super::Cluster;
+use crate::components::WallClock;
+
+const NOTE: &str = "clock";
+
+#[doc(hidden)]
+impl Cluster {
+    pub fn clock(&self) -> &Arc<dyn WallClock> {
+        &self.inner.components.wall
+    }
+
+    /// Returns what `write_clock_note` wrote last, or nothing.
+    pub async fn read_clock_note(&self) -> io::Result<Vec<u8>> {
+        self.inner.snapshots.read_note(NOTE).await
+    }
+
+    /// Does nothing once the node is stopping.
+    pub async fn write_clock_note(&self, text: String) -> io::Result<()> {
+        if *self.inner.stop.borrow() {
+            return Ok(());
+        }
+        self.inner.snapshots.write_note(NOTE, text).await
+    }
+}
 
 /// The peer answered about half a round trip before its answer came.
 pub(super) fn shown_ms(peer_ms: u64, round_trip: Duration) -> u64 {

@@ -124,7 +124,7 @@ impl Admin {
 
     pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
         let opens_ms = self.entry(event_id)?.details.sale_opens_at_ms;
-        if opens_ms > self.now_ms() as i64 {
+        if opens_ms > self.confirmed_ms() as i64 {
             let why = format!(
                 "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
                 self.zone(event_id).show(opens_ms)

@@ -31,7 +31,7 @@ impl Admin {
             .cloned();
         let partner =
             partner.ok_or_else(|| Problem::bad_request("partner_id: there is no such partner"))?;
-        let (order, until_ms) = (OrderId(key.0), ask.until_ms(self.now_ms())?);
+        let (order, until_ms) = (OrderId(key.0), ask.until_ms(self.confirmed_ms())?);
         let lease = Service::LeaseSeats {
             order,
             seats: ask.runs(&venue.map)?,

@@ -12,6 +12,7 @@ mod catalogue;
 mod check_in;
 mod checklist;
 mod checkout;
+mod clock;
 mod commands;
 mod describe;
 mod documents;
@@ -245,7 +246,7 @@ impl Admin {
         let cluster = &self.parts.cluster;
         Health {
             node_id: cluster.node_id(),
-            is_ready: !*self.parts.leaving.borrow() && cluster.ready(),
+            is_ready: !*self.parts.leaving.borrow() && cluster.ready() && !self.awaits_clock(),
             stranger: cluster.stranger().map(|why| why.to_string()),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
@@ -318,7 +319,7 @@ impl Admin {
         !secret.is_empty() && bool::from(secret.ct_eq(token.as_bytes()))
     }
 
-    /// Returns Unix milliseconds: the time of a key made at the edge.
+    /// Returns the apparent time, for credentials and signatures, in Unix milliseconds. It may be provisional.
     pub fn now_ms(&self) -> u64 {
         self.parts.components.wall.now_ms()
     }

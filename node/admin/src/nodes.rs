@@ -44,7 +44,7 @@ impl Admin {
     }
 
     /// Only this node can answer; another that there is answers itself.
-    fn must_be(&self, node_id: u64) -> Answer<()> {
+    pub(crate) fn must_be(&self, node_id: u64) -> Answer<()> {
         if node_id == self.parts.cluster.node_id() {
             return Ok(());
         }

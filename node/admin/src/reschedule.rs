@@ -105,7 +105,7 @@ impl Admin {
         let asked_ms = self.asked_deadline(&change, &new, &before, &zone)?;
         let policy = self.policy_for(&new, &before.policy).await?;
         if new.starts_at_ms != old.starts_at_ms {
-            let now_ms = self.now_ms() as i64;
+            let now_ms = self.confirmed_ms() as i64;
             let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
             if is_past && old.starts_at_ms > now_ms && before.has_buyers && !change.is_correction {
                 return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
@@ -127,7 +127,7 @@ impl Admin {
             let is_new = !before.offers_refunds_until(asked_ms?);
             is_new.then(|| old.details.last_move.clone().unwrap_or_default())
         });
-        let (now_ms, starts_at_ms) = (self.now_ms(), new.starts_at_ms.max(0) as u64);
+        let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
         let until_ms = asked_ms.unwrap_or(if starts_at_ms > now_ms {
             starts_at_ms
         } else {

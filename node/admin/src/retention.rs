@@ -64,19 +64,25 @@ impl Admin {
                 || sale.vault().has_checkouts()
                 || !sale.desk().rebookings.is_empty()
         };
-        let now_ms = self.now_ms();
+        let now_ms = self.confirmed_ms();
         let noted = move |noted: &ArchiveNote| Some(noted.expiries.are_due(starts_at_ms, now_ms));
         let needs = replica.read_or_note(read, noted).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
 
     async fn expire(&self, event_id: u64) -> Answer<()> {
+        if !self.parts.components.wall.is_confirmed() {
+            return Ok(());
+        }
         for _ in 0..PIECES_MAX {
             let starts_at_ms = self.entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
             let replica = self.leading_replica(event_id)?;
-            let is_due = move |sale: &Sale, now_ms| has_overdue_data(sale, starts_at_ms, now_ms);
-            // The note can only say no: the sale's own time decides.
-            let now_ms = self.now_ms();
+            let now_ms = self.confirmed_ms();
+            // An event's time can have been left ahead by a wrong clock.
+            let is_due = move |sale: &Sale, sale_ms: u64| {
+                has_overdue_data(sale, starts_at_ms, sale_ms.min(now_ms))
+            };
+            // The note can only say no: the sale decides.
             let noted = move |noted: &ArchiveNote| {
                 (!noted.expiries.are_due(starts_at_ms, now_ms)).then_some(false)
             };

@@ -77,7 +77,7 @@ impl Admin {
         let entry = self.entry(event_id)?;
         // Each attempt compares states, so it must not get the remembered outcome of another.
         let hash = xxh3_64(&entry.describe().encode_to_vec());
-        let key = IdempotencyKey(u128::from(self.now_ms()) << 80 | u128::from(hash));
+        let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
         self.follow_start(event_id, key).await?;
         let known = self
             .report(event_id, |sale, _| sale.desk().policies.last().cloned())

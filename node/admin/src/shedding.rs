@@ -37,7 +37,7 @@ impl Admin {
         let breakers = all.map(|(name, (_, breaker))| {
             // So that the answer to a change shows it.
             let map = self.parts.cluster.map();
-            breaker.follow(map.brakes.get(&name), self.now_ms());
+            breaker.follow(map.brakes.get(&name), self.confirmed_ms());
             let state = breaker.standing();
             let brake = self.brake(&name).filter(|_| state == Standing::HeldOpen);
             BreakerView {
@@ -71,12 +71,12 @@ impl Admin {
     fn brake(&self, breaker: &str) -> Option<PutBrake> {
         let map = self.parts.cluster.map();
         let brake = map.brakes.get(breaker).cloned();
-        brake.filter(|brake| self.now_ms() < brake.until_ms)
+        brake.filter(|brake| self.confirmed_ms() < brake.until_ms)
     }
 
     async fn put_brake(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
         self.require_feature(Feature::LoadShedding)?;
-        let set_at_ms = self.now_ms();
+        let set_at_ms = self.confirmed_ms();
         let change = Change::PutBrake(PutBrake {
             breaker,
             classes: classes.into(),

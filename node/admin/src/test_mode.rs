@@ -37,7 +37,7 @@ impl Admin {
                 random().map_err(failed)?,
                 u64::from_le_bytes(random().map_err(failed)?),
             );
-            let key = IdempotencyKey(u128::from(self.now_ms()) << 80 | u128::from(nonce));
+            let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(nonce));
             self.serve(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
             if has_used_room {

@@ -172,7 +172,7 @@ impl Admin {
     /// The new key signs once every node knows it; the one before stays good beside it.
     pub async fn make_pass_key(&self) -> Answer<responses::PassKeyList> {
         let secret = random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
-        let made = PassKey::new(secret, self.parts.components.wall.now_ms());
+        let made = PassKey::new(secret, self.parts.components.wall.confirmed_ms());
         let PassKey {
             key_id,
             secret,

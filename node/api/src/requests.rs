@@ -5,6 +5,7 @@ mod after_sale;
 mod box_office;
 mod catalogue;
 mod check_in;
+mod clock;
 mod emails;
 mod events;
 mod feature_flags;
@@ -34,6 +35,8 @@ pub use self::after_sale::{
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};
+#[doc(hidden)]
+pub use self::clock::ConfirmClock;
 pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;

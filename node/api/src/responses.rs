@@ -5,6 +5,7 @@ mod after_sale;
 mod box_office;
 mod catalogue;
 mod check_in;
+mod clock;
 mod emails;
 mod events;
 mod feature_flags;
@@ -35,6 +36,8 @@ pub use self::after_sale::*;
 pub use self::box_office::*;
 pub use self::catalogue::*;
 pub use self::check_in::*;
+#[doc(hidden)]
+pub use self::clock::{ClockState, ClockStatus};
 pub use self::emails::{EmailList, EmailSummary, MessageState, OrderMessage, TestMessageSent};
 pub use self::events::{Applied, ChangedEvent, EventEntry, EventList, EventSummary, SeatCounts};
 pub use self::feature_flags::*;

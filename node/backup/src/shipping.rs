@@ -125,6 +125,11 @@ impl Shipping {
 }
 
 impl Shared {
+    /// Returns the time by which objects are dated and pruned. Like the log's, it ignores an unconfirmed gap.
+    pub fn now_ms(&self) -> u64 {
+        self.cluster.clock().confirmed_ms()
+    }
+
     /// Returns the claim to the store, once the place is known to be this cluster's.
     pub fn claim(&self) -> anyhow::Result<Claim> {
         let mut known = lock(&self.claim);

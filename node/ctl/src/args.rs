@@ -172,6 +172,11 @@ pub enum Noun {
     /// Manage the circuit breakers of payment providers, CAPTCHA services and notification destinations.
     #[command(subcommand)]
     Breakers(crate::shedding::Breakers),
+    /// Show the nodes' clocks, or confirm a provisional time.
+    Clock {
+        #[command(subcommand)]
+        verb: Option<crate::clock::Clock>,
+    },
     /// Manage Raft groups: the root group (0) and the sale groups.
     Groups {
         #[command(subcommand)]

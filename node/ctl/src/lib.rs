@@ -12,6 +12,7 @@ mod bank_transfers;
 mod catalogue;
 pub mod check_in;
 mod client;
+mod clock;
 mod compat;
 mod errors;
 mod event_names;
@@ -157,6 +158,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
         args::Noun::Rollout(asked) => rollout::run(&client, asked)?,
         args::Noun::Release(verb) => feature_flags::run(&client, verb)?,
+        args::Noun::Clock { verb } => clock::run(&client, verb)?,
         args::Noun::Shed(asked) => shedding::shed(&client, asked)?,
         args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
         args::Noun::Groups { verb } => operations::groups(&client, verb)?,

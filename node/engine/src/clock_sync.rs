@@ -1,48 +1,180 @@
-//! Keeps the node's disciplined clock near the median of the nodes' wall clocks.
+//! Feeds the node's clock with readings of the system clock, the peers and the log. Stores its mark, and exports its state.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::clock::{Clock as _, DisciplinedClock, median_ms};
+use actors::Sales;
+use actors::clock::{Clock as _, DisciplinedClock};
 use cluster::Cluster;
 use cluster::components::WallClock;
-use tokio::time::sleep;
+use onsale_api::responses::ClockState;
+use prometheus::{PullingGauge, Registry};
+use tokio::time::{Instant, sleep, timeout};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::archive::ArchiveNote;
+use crate::clock::{Mark, NodeClock, Readings, Status, kernel};
+
+const LOG_TARGET: &str = "onsale::clock";
 
 const PERIOD: Duration = Duration::from_millis(500);
 /// Until the clock is set, a leader's batches wait for it.
 const PERIOD_UNTIL_SET: Duration = Duration::from_millis(20);
 /// What a clock showed longer ago says nothing.
 const SHOWN_AGE_MAX: Duration = Duration::from_secs(30);
+const MARK_PERIOD: Duration = Duration::from_secs(60);
+/// A node that does not become ready goes by the part of the log that it has applied by then.
+const REPLAY_LIMIT: Duration = Duration::from_secs(60);
 
-/// Follows until the node ends.
+/// Resumes from the stored mark, and keeps the clock until the node ends.
+#[doc(hidden)]
+pub async fn start(
+    clock: Arc<NodeClock>,
+    sales: Weak<Sales>,
+    cluster: Cluster,
+    registry: &Registry,
+) -> prometheus::Result<()> {
+    let gauge = |name: &str, help: &str, read: fn(Status) -> f64| {
+        let clock = Arc::clone(&clock);
+        let gauge = PullingGauge::new(name, help, Box::new(move || read(clock.status())))?;
+        registry.register(Box::new(gauge))
+    };
+    gauge(
+        "onsale_clock_provisional",
+        "1 while a jump of the clock awaits confirmation.",
+        |status| f64::from(status.state == ClockState::Provisional),
+    )?;
+    gauge(
+        "onsale_clock_disagrees",
+        "1 while the system clock is more than five seconds from the other nodes' clocks.",
+        |status| f64::from(status.disagrees),
+    )?;
+    gauge(
+        "onsale_clock_offset_seconds",
+        "The system clock minus the node's confirmed time, in seconds.",
+        |status| status.offset_ms() as f64 / 1_000.0,
+    )?;
+    // Without a readable mark, the log has the last known time.
+    let note = cluster.read_clock_note().await.unwrap_or_default();
+    if let Some(mark) = parse(&String::from_utf8_lossy(&note)) {
+        clock.resume(mark);
+    }
+    tokio::spawn(store_marks(Arc::clone(&clock), cluster.clone()));
+    tokio::spawn(observe(clock, sales, cluster));
+    Ok(())
+}
+
+/// Keeps a clock near the nodes' wall clocks until the node ends.
 pub async fn follow(clock: Arc<DisciplinedClock>, wall: Arc<dyn WallClock>, cluster: Cluster) {
+    observe(
+        Arc::new(NodeClock::around(clock, wall)),
+        Weak::new(),
+        cluster,
+    )
+    .await;
+}
+
+async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
+    let (started, mut log_ms) = (Instant::now(), None);
     loop {
         let is_set = clock.is_set();
         sleep(if is_set { PERIOD } else { PERIOD_UNTIL_SET }).await;
-        // The loss of all standbys must not leave a restarted node without the time.
-        let map = cluster.map();
-        let nodes = map
-            .nodes
-            .keys()
-            .filter(|node| map.counts_on(**node))
-            .count();
-        if nodes == 0 || !cluster.takes_part() {
-            // By a map that is not written yet, or an old one, this clock alone may pass for a majority.
+        let Some(readings) = read_clocks(clock.system_ms(), &cluster) else {
             continue;
+        };
+        let has_majority = readings.voters_ms.len() * 2 > readings.voters;
+        let may_read_log = readings.voters > 1 || started.elapsed() > REPLAY_LIMIT;
+        clock.observe(&Readings { log_ms, ..readings });
+        if !clock.is_set() && has_majority && (may_read_log || cluster.ready()) {
+            log_ms = Some(last_stamp_ms(&sales, &cluster).await);
         }
-        let others = cluster.peer_clocks();
-        let others = others
-            .iter()
-            .filter(|(node, _)| map.counts_on(**node))
-            .map(|(_, (shown_ms, at))| (*shown_ms, at.elapsed()))
-            .filter(|(_, age)| *age < SHOWN_AGE_MAX)
-            .map(|(shown_ms, age)| shown_ms.saturating_add(age.as_millis() as u64));
-        let own = map.counts_on(cluster.node_id()).then(|| wall.now_ms());
-        let clocks: Vec<u64> = own.into_iter().chain(others).collect();
-        let latest_ms = clocks.iter().copied().max().unwrap_or_default();
-        if let Some(median_ms) = median_ms(clocks, nodes) {
-            clock.hear(latest_ms);
-            clock.follow(median_ms);
+    }
+}
+
+fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
+    // The loss of all standbys must not leave a restarted node without the time.
+    let map = cluster.map();
+    let voters = map
+        .nodes
+        .keys()
+        .filter(|node| map.counts_on(**node))
+        .count();
+    if voters == 0 || !cluster.takes_part() {
+        // By a map that is not written yet, or an old one, this clock alone may pass for a majority.
+        return None;
+    }
+    let mut readings = Readings {
+        own_ms,
+        is_synchronised: kernel::vouches_for(own_ms),
+        voters,
+        ..Readings::default()
+    };
+    let peers = cluster.peer_clocks().into_iter();
+    let peers = peers
+        .filter(|(_, (_, at))| at.elapsed() < SHOWN_AGE_MAX)
+        .map(|(node, (ms, at))| (node, ms.saturating_add(at.elapsed().as_millis() as u64)));
+    for (node, shown_ms) in [(cluster.node_id(), own_ms)].into_iter().chain(peers) {
+        if map.counts_on(node) {
+            readings.voters_ms.push(shown_ms);
+        } else {
+            readings.others_ms.push(shown_ms);
         }
+    }
+    Some(readings)
+}
+
+/// Returns the latest time of any event on this node, or 0 if there is none.
+async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
+    let mut last_ms = None;
+    for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
+        let read = sale.read_or_note(|sale, _| sale.now_ms(), |_: &ArchiveNote| Some(0));
+        last_ms = last_ms.max(Some(read.await.unwrap_or(0)));
+    }
+    if last_ms == Some(0) {
+        // All events are archived or unused.
+        last_ms = cluster.trail().iter().last().map(|record| record.at_ms);
+    }
+    last_ms.unwrap_or(0)
+}
+
+async fn store_marks(clock: Arc<NodeClock>, cluster: Cluster) {
+    loop {
+        let _elapsed = timeout(MARK_PERIOD, clock.changed.notified()).await;
+        if let Some(mark) = clock.mark()
+            && let Err(error) = cluster.write_clock_note(print(mark)).await
+        {
+            tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
+        }
+    }
+}
+
+fn print(mark: Mark) -> String {
+    let since_ms = mark.provisional_since_ms.unwrap_or(0);
+    let times = format!("{} {since_ms}", mark.confirmed_ms);
+    format!("{times} {:016x}\n", xxh3_64(times.as_bytes()))
+}
+
+fn parse(text: &str) -> Option<Mark> {
+    let mut numbers = text.split(' ').map(|word| word.parse::<u64>().ok());
+    let mark = Mark {
+        confirmed_ms: numbers.next()??,
+        provisional_since_ms: numbers.next()?.filter(|ms| *ms > 0),
+    };
+    (print(mark) == text).then_some(mark)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damaged_mark_is_ignored() {
+        let mark = Mark {
+            confirmed_ms: 1_795_000_000_000,
+            provisional_since_ms: Some(7),
+        };
+        assert_eq!(parse(&print(mark)), Some(mark));
+        assert_eq!(parse(&print(mark).replacen("17", "19", 1)), None);
+        assert_eq!(parse(""), None);
     }
 }

@@ -4,7 +4,7 @@
 //! a command   input ── gateway ── answers           routing finds the owner; shedding and feature_flags act on the way
 //! reads       catalogue, summary, seat_names, privacy_search, wait_times, forecast, recommend
 //! outside     providers, wallets, notifier, forward
-//! background  archive, clock_sync, hold_outcomes, moves, season
+//! background  archive, clock, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
 //! ```
 //!
@@ -14,6 +14,8 @@ pub mod answers;
 pub mod archive;
 pub mod attention;
 pub mod catalogue;
+#[doc(hidden)]
+pub mod clock;
 pub mod clock_sync;
 #[doc(hidden)]
 pub mod example;

@@ -142,7 +142,7 @@ impl CatalogueService for Catalogue {
         let viewer = Viewer {
             partner: Some(reader),
             now_ms: match &self.entrance {
-                Entrance::Partners(partners) => partners.wall.now_ms(),
+                Entrance::Partners(partners) => partners.wall.confirmed_ms(),
                 // Searches are never forwarded.
                 Entrance::Peers(_) => 0,
             },

@@ -29,6 +29,8 @@ pub struct Page {
     provider: Option<Arc<Provider>>,
     pub(crate) event_id: u64,
     wishes: PageOptions,
+    /// How far the provider's time is ahead of log time, while the clock is provisional.
+    gap_ms: u64,
 }
 
 impl Page {
@@ -39,6 +41,13 @@ impl Page {
     ) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let wishes = wishes(request, &mut violations);
+        let gap_ms = if partners.wall.is_confirmed() {
+            0
+        } else {
+            // It is rounded, so that a retry gets the same page.
+            let confirmed_ms = partners.wall.confirmed_ms();
+            partners.wall.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
+        };
         let transfer = domain::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer)
             && Feature::SlowPayments.is_active_at(partners.router.log_level())
@@ -48,6 +57,7 @@ impl Page {
                 provider: None,
                 event_id: request.event_id,
                 wishes,
+                gap_ms,
             });
         }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
@@ -67,6 +77,7 @@ impl Page {
                 provider: None,
                 event_id,
                 wishes,
+                gap_ms,
             });
         }
         let providers = partners.config.providers.of_event(SaleId(request.event_id));
@@ -99,6 +110,7 @@ impl Page {
             provider: Some(Arc::clone(provider)),
             event_id: request.event_id,
             wishes,
+            gap_ms,
         })
     }
 
@@ -140,6 +152,9 @@ impl Page {
                     .descriptor
                     .clone_from(&payment.statement_descriptor);
             }
+        }
+        if payment.pay_until_ms > 0 {
+            payment.pay_until_ms += self.gap_ms;
         }
         let page = provider.page(terms, payment.pay_until_ms, &wishes);
         payment.url = page.unwrap_or_else(|| {

@@ -205,7 +205,7 @@ impl Tickets {
         let random: [u8; 42] = random().map_err(|fault| status::internal(&fault.to_string()))?;
         let (secret, rest) = random.split_at(32);
         let key = uuid::Builder::from_unix_timestamp_millis(
-            partners.wall.now_ms(),
+            partners.wall.confirmed_ms(),
             rest.try_into().unwrap_or(&[0; 10]),
         );
         let request = domain::command::Request {

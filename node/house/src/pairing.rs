@@ -152,7 +152,7 @@ async fn end_ms(
 
 /// Removes up to two expired pairings for each new one, and enforces the limit.
 async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
-    let (map, now_ms) = (admin.map(), admin.now_ms());
+    let (map, now_ms) = (admin.map(), admin.confirmed_ms());
     let (expired, current): (Vec<_>, Vec<_>) = (map.keys.values().filter_map(parts))
         .filter(|(_, access, _)| access.organiser == organiser)
         .partition(|(_, access, _)| access.until_ms <= now_ms);

@@ -4,6 +4,7 @@ use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::operation::Health;
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::ClockState;
 use onsale_auth::role::Right;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
@@ -17,7 +18,11 @@ pub async fn alive() -> HttpResponse {
 }
 
 pub async fn ready(app: Data<AppState>) -> Result<HttpResponse, Problem> {
-    readiness(app.admin.health()).map(|answer| HttpResponse::Ok().json(answer))
+    let mut answer = readiness(app.admin.health())?;
+    if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.clock_state() {
+        answer["clock"] = json!(state);
+    }
+    Ok(HttpResponse::Ok().json(answer))
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {

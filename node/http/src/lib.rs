@@ -16,6 +16,7 @@ mod changes;
 mod check_in;
 mod checklist;
 mod checkout;
+mod clock;
 mod console;
 mod cookie;
 mod door;

@@ -74,6 +74,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Access", crate::team::rows);
     rows.part("Access", crate::sso::rows);
     rows.part("Cluster", nodes::rows);
+    rows.part("Cluster", crate::clock::rows);
     rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
     rows.part("Cluster", crate::shedding::rows);

@@ -75,7 +75,7 @@ impl AppState {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .random();
-        let key = uuid::Builder::from_unix_timestamp_millis(self.admin.now_ms(), &random);
+        let key = uuid::Builder::from_unix_timestamp_millis(self.admin.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
     }
 }

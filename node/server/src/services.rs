@@ -5,7 +5,6 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::clock::DisciplinedClock;
 use actors::faults::Faults;
 use actors::metrics::SaleMetrics;
 use actors::moves::Mover;
@@ -18,6 +17,7 @@ use futures::{StreamExt as _, stream};
 use onsale_auth::Authenticator;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
+use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
 use onsale_engine::forward::Forward;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
@@ -113,7 +113,11 @@ impl Engine {
             shelf,
         } = settings;
         let rest_after = Duration::from_millis(sales_config.rest_after_ms);
-        let clock = Arc::new(DisciplinedClock::new(components.wall.now_ms()));
+        let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
+        let components = &Components {
+            wall: Arc::clone(&clock) as _,
+            ..components.clone()
+        };
         let sales = Sales::start(
             sales_config,
             Arc::clone(&clock) as _,
@@ -153,11 +157,8 @@ impl Engine {
         )
         .await?;
         place.set_cluster(cluster.clone());
-        tokio::spawn(clock_sync::follow(
-            clock,
-            Arc::clone(&components.wall),
-            cluster.clone(),
-        ));
+        place.set_clock(Arc::clone(&clock));
+        clock_sync::start(clock, Arc::downgrade(&sales), cluster.clone(), registry).await?;
         tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         onsale_engine::providers::watch::spawn(
             bounds.providers.clone(),

@@ -171,6 +171,8 @@ impl Running {
             &registry,
         )
         .await?;
+        let wall = Arc::clone(cluster.clock());
+        let components = Components { wall, ..components };
         export(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
         let courier = Dispatcher::new(&config.post, &place, &breakers)?;

@@ -63,6 +63,8 @@ pub use listener::{Connection, Handshake};
 pub use preview::preview_path;
 pub use server::Server;
 #[doc(hidden)]
+pub use shop::HostClock;
+#[doc(hidden)]
 pub use starting::Starting;
 
 const LOG_TARGET: &str = "onsale::shop";

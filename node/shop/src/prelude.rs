@@ -14,6 +14,6 @@ pub use crate::limit::Limit;
 pub use crate::page::Page;
 pub use crate::response::{Reply, Response};
 pub use crate::routes::Routes;
-pub use crate::shop::{Shop, now_ms};
+pub use crate::shop::{Shop, confirmed_ms, now_ms};
 pub(crate) use crate::ui;
 pub use crate::ui::{Field, Tone};

@@ -2,7 +2,7 @@
 
 use std::any::{Any, TypeId, type_name};
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -191,7 +191,7 @@ impl Shop {
 
     /// Returns a new idempotency key.
     pub fn new_key(&self) -> Bytes {
-        uuid_v7(&now_ms().to_be_bytes()[2..], &random::<16>())
+        uuid_v7(&confirmed_ms().to_be_bytes()[2..], &random::<16>())
     }
 
     /// Returns an idempotency key that depends only on the arguments, and has the timestamp of `base`.
@@ -250,8 +250,32 @@ fn uuid_v7(timestamp: &[u8], random: &[u8]) -> Bytes {
     key.into()
 }
 
+/// The clock of the node that hosts the shop. Both readings are Unix milliseconds.
+pub struct HostClock {
+    pub now_ms: Box<dyn Fn() -> u64 + Send + Sync>,
+    pub confirmed_ms: Box<dyn Fn() -> u64 + Send + Sync>,
+}
+
+static HOST_CLOCK: OnceLock<HostClock> = OnceLock::new();
+
+impl HostClock {
+    /// Replaces the system clock for all shops of this process.
+    pub fn install(self) {
+        let _again = HOST_CLOCK.set(self);
+    }
+}
+
+/// Returns the time by which events sell. It lags behind `now_ms` while the host's clock is provisional.
+pub fn confirmed_ms() -> u64 {
+    let clock = HOST_CLOCK.get();
+    clock.map_or_else(now_ms, |clock| (clock.confirmed_ms)())
+}
+
 /// Returns the time in Unix milliseconds.
 pub fn now_ms() -> u64 {
+    if let Some(clock) = HOST_CLOCK.get() {
+        return (clock.now_ms)();
+    }
     SystemTime::UNIX_EPOCH
         .elapsed()
         .unwrap_or_default()

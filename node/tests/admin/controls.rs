@@ -1,6 +1,7 @@
 //! Shedding, breakers and releases on two real nodes: the operator calls the first, and the shop the second.
 
 mod breakers;
+mod clock;
 mod releases;
 mod shedding;
 
@@ -53,11 +54,14 @@ impl Shop {
     fn open(mut base: Config) -> Shop {
         base.cluster.sale_groups = 1;
         base.partner.timeout_ms = 20_000;
-        let local = crate::nodes::start(2, base);
+        Shop::at(crate::nodes::start(2, base), 1)
+    }
+
+    fn at(local: Local, node: usize) -> Shop {
         let (api, runtime) = (local.api(), Runtime::new().unwrap());
         let event = api.open_event(&hall(&venue::plan("Hall", 1, 5_000)));
         let net: Arc<dyn Net> = Arc::new(Tcp);
-        let channel = runtime.block_on(connect(&net, &local.nodes()[1].partner_address));
+        let channel = runtime.block_on(connect(&net, &local.nodes()[node].partner_address));
         let shop = Shop {
             event: event.unwrap().event_id,
             key: Bearer::new(&api.partner("Shop").unwrap().key).unwrap(),

@@ -43,6 +43,14 @@ fn sign_in_codes_and_deadlines_of_d47903f1_are_honoured() {
     for (script, delay_s) in TIMED_SCRIPTS {
         let (_directory, program) = with_clock(Path::new(ONSALE), RECORDED_AT_S + delay_s);
         let mut opened = open(D47903F1, &program);
+        // A single server does not believe a gap of two months by itself.
+        let time = onsale_api::text::moment_text((RECORDED_AT_S + delay_s) * 1000);
+        opened.player.play(&super::step::Step {
+            call: "POST /v1/nodes/1/clock/confirm".into(),
+            body: serde_json::json!({ "time": time }),
+            until: [("/state".into(), "confirmed".into())].into(),
+            ..Default::default()
+        });
         calls::replay(&mut opened.player, script);
         opened.assert_postings_unchanged();
     }

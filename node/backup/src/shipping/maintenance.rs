@@ -9,7 +9,7 @@ use cluster::types::{GroupId, ROOT_GROUP};
 use super::{Complaints, Shared};
 use crate::layout::{self, Chunk, Damage, Object};
 use crate::reader::{read_heads, read_history};
-use crate::{Backup, History, compaction, now_ms, retention};
+use crate::{Backup, History, compaction, retention};
 
 const LOG_TARGET: &str = "onsale::backup::upkeep";
 
@@ -41,7 +41,7 @@ pub fn run(shared: &Shared) {
         }
         let led = shared.led();
         groups.retain(|group, _| led.contains(group));
-        if !led.contains(&ROOT_GROUP) {
+        if !led.contains(&ROOT_GROUP) || !shared.cluster.clock().is_confirmed() {
             pruned = None;
             shared.metrics.retention_failing.set(0);
         } else if pruned.is_none_or(|at| at.elapsed() > RETENTION_EVERY) {
@@ -65,7 +65,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
     let claim = shared.claim()?;
     let backup = Backup::of(shared.store.clone())?;
     shared.confirm(&claim)?;
-    let deleted = retention::enforce(&backup, now_ms().saturating_sub(shared.keep_ms))?;
+    let deleted = retention::enforce(&backup, shared.now_ms().saturating_sub(shared.keep_ms))?;
     if deleted > 0 {
         tracing::info!(target: LOG_TARGET, deleted, "deleted expired backup objects");
     }

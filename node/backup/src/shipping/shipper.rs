@@ -19,7 +19,7 @@ use crate::claim::Claim;
 use crate::layout::{self, Base, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
-use crate::{History, moment, now_ms};
+use crate::{History, moment};
 
 const LOG_TARGET: &str = "onsale::backup::shipper";
 
@@ -104,7 +104,7 @@ impl Shipper {
     }
 
     fn prove(&self) -> Option<Mark> {
-        let (as_of_ms, replica) = (now_ms(), self.shared.cluster.group(self.group)?);
+        let (as_of_ms, replica) = (self.shared.now_ms(), self.shared.cluster.group(self.group)?);
         let index = self.shared.runtime.block_on(replica.read_barrier()).ok()?;
         Some(Mark { index, as_of_ms })
     }
@@ -250,7 +250,7 @@ impl Shipper {
             first_index: chunk.first,
             last_index: chunk.last,
             last_term,
-            written_ms: now_ms(),
+            written_ms: self.shared.now_ms(),
             entries: entries.collect(),
             digests: digests
                 .map(|(&index, &digest)| BackupDigest { index, digest })
@@ -302,7 +302,7 @@ impl Shipper {
             return Ok(());
         }
         // A snapshot whose time is far ahead was stamped by a wrong clock.
-        let is_old = now_ms().abs_diff(place.base.at_ms) >= BASE_EVERY_MS;
+        let is_old = self.shared.now_ms().abs_diff(place.base.at_ms) >= BASE_EVERY_MS;
         if self.shared.take_snapshot_request(group) || (is_old && status.applied > place.base.index)
         {
             place.asked.get_or_insert(status.applied);
@@ -345,7 +345,7 @@ fn put_base(shared: &Shared, claim: &Claim, group: GroupId, least: u64) -> anyho
     let newest = newest.filter(|(index, _)| *index >= least);
     let (index, file) =
         newest.with_context(|| format!("no snapshot includes entry {least} yet"))?;
-    let (at_ms, length) = (now_ms(), file.len() as u64);
+    let (at_ms, length) = (shared.now_ms(), file.len() as u64);
     let base = Base { index, at_ms };
     let name = Object::Base(base).name(group);
     shared.put(claim, &name, file.into())?;

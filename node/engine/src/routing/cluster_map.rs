@@ -17,6 +17,7 @@ use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use tokio::sync::watch;
 
 use super::{EventEntry, Owner, Router};
+use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterFile;
 use crate::recommend::AlsoBought;
@@ -26,6 +27,7 @@ pub struct ClusterRouter {
     pub sales: Arc<Sales>,
     master: Arc<MasterFile>,
     cluster: OnceLock<Cluster>,
+    clock: OnceLock<Arc<NodeClock>>,
     /// Weak, so that the router does not keep the index open.
     also_bought: OnceLock<Weak<AlsoBought>>,
     /// True once the map was seen to be of this node's own time.
@@ -45,6 +47,7 @@ impl ClusterRouter {
             sales,
             master: Arc::default(),
             cluster: OnceLock::new(),
+            clock: OnceLock::new(),
             also_bought: OnceLock::new(),
             has_joined: AtomicBool::new(false),
         }
@@ -59,6 +62,16 @@ impl ClusterRouter {
         let also_bought = Arc::new(AlsoBought::new(index));
         let _again = self.also_bought.set(Arc::downgrade(&also_bought));
         also_bought
+    }
+
+    #[doc(hidden)]
+    pub fn set_clock(&self, clock: Arc<NodeClock>) {
+        let _again = self.clock.set(clock);
+    }
+
+    #[doc(hidden)]
+    pub fn clock(&self) -> Option<&Arc<NodeClock>> {
+        self.clock.get()
     }
 
     /// Before this, nothing is anywhere.

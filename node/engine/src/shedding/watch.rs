@@ -79,7 +79,7 @@ impl Watch {
 
     /// Sets the breakers, and returns how many classes are shed by hand.
     fn follow_brakes(&self) -> u8 {
-        let (map, now_ms) = (self.cluster.map(), self.wall.now_ms());
+        let (map, now_ms) = (self.cluster.map(), self.wall.confirmed_ms());
         for (name, (_, breaker)) in self.breakers.all() {
             breaker.follow(map.brakes.get(&name), now_ms);
         }

@@ -18,7 +18,7 @@ pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) 
     else {
         return;
     };
-    let now_ms = partners.wall.now_ms() as i64;
+    let now_ms = partners.wall.confirmed_ms() as i64;
     let belongs = |other: &&SaleEntry| {
         (&other.details.season, &other.organiser, other.test_mode)
             == (&own.details.season, &own.organiser, own.test_mode)

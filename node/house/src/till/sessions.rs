@@ -294,7 +294,7 @@ fn step(caller: &Caller, key: IdempotencyKey, action: TillAction) -> TillStep {
         action: action.into(),
         call: id_text(key.0),
         clerk: caller.by.key_id.clone(),
-        at_ms: caller.admin.now_ms(),
+        at_ms: caller.admin.confirmed_ms(),
         ..TillStep::default()
     }
 }

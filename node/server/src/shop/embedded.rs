@@ -60,6 +60,12 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         }
         return Ok(());
     }
+    let [apparent, confirmed] = [node.cluster.clock(); 2].map(Arc::clone);
+    let clock = onsale_shop::HostClock {
+        now_ms: Box::new(move || apparent.now_ms()),
+        confirmed_ms: Box::new(move || confirmed.confirmed_ms()),
+    };
+    clock.install();
     let mut settings = config.settings()?;
     let Some((listener, address)) = take_port(config)? else {
         tracing::warn!(target: LOG_TARGET, "the shop is not running, because its port is in use. Set shop.address");

@@ -198,7 +198,7 @@ fn notices(cx: &Context, offered: &Offered) -> Markup {
     let text = match status {
         Status::Cancelled => cx.t("browse.notice.cancelled").to_owned(),
         Status::Ended => cx.t("browse.notice.ended").to_owned(),
-        Status::Announced if event.sale_opens_at_ms > now_ms() => {
+        Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
             at("browse.notice.opens", event.sale_opens_at_ms)
         }
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
@@ -214,7 +214,7 @@ fn notices(cx: &Context, offered: &Offered) -> Markup {
         @if !text.is_empty() {
             (ui::notice(if event.cancelled { Tone::Warning } else { Tone::Info }, html! {
                 (text)
-                @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > now_ms()) {
+                @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > confirmed_ms()) {
                     " " (at("browse.notice.lobby", room.lobby_at_ms))
                 }
             }))

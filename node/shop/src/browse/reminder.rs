@@ -73,7 +73,7 @@ async fn show(cx: &Context, offered: &Offered, error: Option<&str>) -> Reply {
             (ui::notice(Tone::Info, cx.t("browse.reminder.closed")))
         }
         div.row {
-            @if event.sale_opens_at_ms > now_ms() {
+            @if event.sale_opens_at_ms > confirmed_ms() {
                 a.button href={ (event_url) "/sale.ics" } { (ui::icon("calendar")) (cx.t("browse.action.calendar")) }
             }
             a.button.quiet href=(event_url) { (cx.t("browse.reminder.back")) }

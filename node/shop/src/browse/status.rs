@@ -22,7 +22,7 @@ impl Status {
         let is_early = event
             .waiting_room
             .as_ref()
-            .is_some_and(|room| now_ms() < room.opens_at_ms);
+            .is_some_and(|room| confirmed_ms() < room.opens_at_ms);
         match event.phase() {
             _ if event.cancelled => Status::Cancelled,
             api::EventPhase::Unspecified => Status::Unknown,
@@ -56,7 +56,7 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
     let badge = match Status::of(event) {
         Status::Cancelled => Some(ui::badge(Tone::Danger, cx.t("browse.status.cancelled"))),
         Status::Ended => Some(ui::badge(Tone::Info, cx.t("browse.status.ended"))),
-        Status::Announced if event.sale_opens_at_ms > now_ms() => {
+        Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
             let date = cx.date(event.sale_opens_at_ms, &event.time_zone);
             Some(ui::badge(
                 Tone::Info,
@@ -81,7 +81,7 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
 /// Returns the path below the event's, and the label, of the one thing to do next.
 pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'static str)> {
     let room = event.waiting_room.as_ref();
-    let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= now_ms());
+    let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= confirmed_ms());
     Some(match Status::of(event) {
         Status::Cancelled | Status::Ended => return None,
         Status::Announced if event.takes_reminders && !has_lobby => {
@@ -92,7 +92,7 @@ pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'stati
             ("queue", cx.t("browse.action.queue"))
         }
         _ if room.is_some() => ("queue", cx.t("browse.action.room")),
-        Status::Announced if event.sale_opens_at_ms > now_ms() => {
+        Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
             ("sale.ics", cx.t("browse.action.calendar"))
         }
         Status::Announced | Status::Paused => return None,

@@ -14,7 +14,7 @@ type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 
 /// Returns the calendar, and the start of the slot that the buyer has chosen.
 pub fn calendar(visit: &Visit, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
-    let (cx, now_ms) = (&visit.cx, now_ms());
+    let (cx, now_ms) = (&visit.cx, confirmed_ms());
     let mut days = Days::new();
     for slot in inventory
         .sections

@@ -66,7 +66,7 @@ pub fn chooser(visit: &Visit, line: &api::GetInventoryResponse) -> Markup {
         }
         @if let Some((from, to)) = ends {
             // The train may be late, so the trip stays on sale.
-            @if crate::timetable::stop_ms(&visit.offered.event, line, from).is_some_and(|at_ms| at_ms < now_ms() as i64) {
+            @if crate::timetable::stop_ms(&visit.offered.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
             p.row {

@@ -145,7 +145,10 @@ fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
     let (room, event) = (&*overview.room, overview.event());
     let url = join_url(cx, event.event_id, None);
-    let early_s = room.lobby_at_ms.saturating_sub(now_ms()).div_ceil(1000);
+    let early_s = room
+        .lobby_at_ms
+        .saturating_sub(confirmed_ms())
+        .div_ceil(1000);
     let (title, note) = match room.phase() {
         RoomPhase::Ended => overview.state(cx),
         _ if room.closed => (cx.t("queue.closed.title"), cx.t("queue.closed.note")),

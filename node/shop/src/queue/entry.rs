@@ -53,7 +53,7 @@ impl Entry {
     }
 
     pub fn remember(&self, cx: &Context, room: &api::Room) {
-        let until_opening = Duration::from_millis(room.opens_at_ms.saturating_sub(now_ms()));
+        let until_opening = Duration::from_millis(room.opens_at_ms.saturating_sub(confirmed_ms()));
         cx.set_cookie(
             &cookie_name(self.event_id),
             &self.token(cx),

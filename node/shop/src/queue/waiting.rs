@@ -55,7 +55,7 @@ impl Visit {
             entry,
             overview,
             place,
-            now_ms: now_ms(),
+            now_ms: confirmed_ms(),
             form_key: OnceLock::new(),
         })
     }
@@ -232,7 +232,7 @@ fn outcome(cx: &Context, visit: &Visit) -> (&'static str, Markup) {
     let (entry, phase, place) = (&visit.entry, visit.phase(), visit.place.unwrap_or_default());
     let (icon, title, note): (_, _, String) = match phase {
         VisitorPhase::Admitted => {
-            let minutes = (place.pass_ends_ms.saturating_sub(now_ms()) / 60_000).max(1);
+            let minutes = (place.pass_ends_ms.saturating_sub(confirmed_ms()) / 60_000).max(1);
             let time = cx.time(place.pass_ends_ms, &visit.overview.event().time_zone);
             (
                 "ticket",

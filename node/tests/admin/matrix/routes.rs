@@ -481,6 +481,9 @@ impl Route {
             (_, "/v1/cluster/recover") => json!({ "lost_nodes": [77], "accept_data_loss": true }),
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
+            (_, "/v1/nodes/{node_id}/clock/confirm") => {
+                json!({ "time": tools::local::api::moment_in(Default::default()) })
+            }
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
             (_, "/v1/payment-accounts/{account}") => json!({ "organiser": OURS, "label": "Main" }),

@@ -1,0 +1,467 @@
+//! The node's one clock, which decides when a reading of the system clock may be believed. `clock_sync` feeds it.
+//!
+//! Its *confirmed* time stamps the log and drives all that cannot be undone. After a long gap, that time continues from
+//! where it was, until peers, a synchronised kernel clock or an operator confirm the new one. The *apparent* time
+//! follows the gap at once. It serves callers' keys, signatures, and credentials that must not be revived.
+
+pub(crate) mod kernel;
+#[cfg(test)]
+mod tests;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
+use cluster::components::WallClock;
+use onsale_api::responses::ClockState;
+use onsale_api::text::moment_text;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+const LOG_TARGET: &str = "onsale::clock";
+
+/// Clocks that differ by no more than this agree.
+const AGREE_MS: u64 = 5_000;
+/// A smaller difference is slewed, and is no reason to doubt the time.
+const NEAR_MS: u64 = 60_000;
+/// The allowed error of an operator's time, and the shortest gap that holds are carried across.
+const ROUGH_MS: u64 = 300_000;
+/// The longest gap that needs no confirmation, such as that of a reboot.
+const SHORT_GAP_MS: u64 = 1_800_000;
+/// A running node believes an unsynchronised jump only after this long.
+const STEADY: Duration = Duration::from_secs(20);
+
+pub struct NodeClock {
+    system: Arc<dyn WallClock>,
+    confirmed: Arc<DisciplinedClock>,
+    judgement: Mutex<Judgement>,
+    /// Whether the apparent time is the system's. This and the next field spare requests the lock.
+    uses_system: AtomicBool,
+    /// No later time lies before a gap.
+    gap_from_ms: AtomicU64,
+    /// Signals that the mark should be written at once.
+    pub(crate) changed: Notify,
+}
+
+/// The state of a node's clock. Times are Unix milliseconds.
+#[derive(Clone, Copy, Debug)]
+pub struct Status {
+    pub state: ClockState,
+    /// Whether the system clock differs from the other nodes'. This is possible in provisional time too.
+    pub disagrees: bool,
+    pub system_ms: u64,
+    /// The time that a confirmation would set.
+    pub proposed_ms: u64,
+    pub confirmed_ms: u64,
+}
+
+impl Status {
+    pub fn offset_ms(&self) -> i64 {
+        difference(self.system_ms, self.confirmed_ms)
+    }
+}
+
+/// What survives a restart. The log alone would not do, because an idle node writes none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark {
+    pub confirmed_ms: u64,
+    pub provisional_since_ms: Option<u64>,
+}
+
+/// One round of readings, in Unix milliseconds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Readings {
+    pub own_ms: u64,
+    pub is_synchronised: bool,
+    /// The known clocks of the nodes that count towards a majority, and the number of such nodes.
+    pub voters_ms: Vec<u64>,
+    pub voters: usize,
+    /// The clocks of the other nodes, such as standbys.
+    pub others_ms: Vec<u64>,
+    /// The last stamp in the log, or 0 if it has none. It is read only if the clock cannot be set without it.
+    pub log_ms: Option<u64>,
+}
+
+#[derive(Default)]
+struct Judgement {
+    mark_ms: Option<u64>,
+    /// The log's time, while the clocks are behind it and there is no mark. The confirmed time does not start from it,
+    /// because earlier releases could leave one event far ahead of the others.
+    log_ahead_ms: Option<u64>,
+    provisional_since_ms: Option<u64>,
+    /// Whether the time has been confirmed since the start, and whether a second clock has agreed with it.
+    was_confirmed: bool,
+    was_witnessed: bool,
+    /// The part of a gap that was crossed without confirmation, for callers of a cluster at an old log level.
+    lent_ms: u64,
+    disagrees: bool,
+    /// The proposed time minus the confirmed one.
+    offset_ms: i64,
+    /// An offset that has stayed the same since that instant.
+    steady: Option<(i64, Instant)>,
+    gap: Option<Gap>,
+}
+
+impl NodeClock {
+    pub fn new(system: Arc<dyn WallClock>) -> NodeClock {
+        let confirmed = Arc::new(DisciplinedClock::new(system.now_ms()));
+        NodeClock::around(confirmed, system)
+    }
+
+    pub(crate) fn around(
+        confirmed: Arc<DisciplinedClock>,
+        system: Arc<dyn WallClock>,
+    ) -> NodeClock {
+        NodeClock {
+            system,
+            confirmed,
+            judgement: Mutex::default(),
+            uses_system: AtomicBool::new(true),
+            gap_from_ms: AtomicU64::new(0),
+            changed: Notify::new(),
+        }
+    }
+
+    pub fn status(&self) -> Status {
+        let judgement = self.lock();
+        let state = if !self.is_set() {
+            ClockState::Starting
+        } else if judgement.provisional_since_ms.is_some() {
+            ClockState::Provisional
+        } else if judgement.disagrees {
+            ClockState::Disagrees
+        } else {
+            ClockState::Confirmed
+        };
+        Status {
+            state,
+            disagrees: judgement.disagrees,
+            system_ms: self.system_ms(),
+            proposed_ms: self.proposed_ms(&judgement),
+            confirmed_ms: self.confirmed_ms(),
+        }
+    }
+
+    /// Ends a provisional time. Returns false, and changes nothing, unless the operator's time is the proposed one.
+    pub fn confirm(&self, stated_ms: u64) -> bool {
+        let mut judgement = self.lock();
+        let proposed_ms = self.proposed_ms(&judgement);
+        let is_right = self.is_set() && stated_ms.abs_diff(proposed_ms) <= ROUGH_MS;
+        if is_right && judgement.provisional_since_ms.is_some() {
+            self.accept(&mut judgement, proposed_ms, "an operator");
+        }
+        is_right
+    }
+
+    /// Takes the mark of the previous run.
+    pub(crate) fn resume(&self, mark: Mark) {
+        let mut judgement = self.lock();
+        judgement.mark_ms = Some(mark.confirmed_ms);
+        judgement.provisional_since_ms = mark.provisional_since_ms;
+        if !follows(self.system_ms(), mark.confirmed_ms) {
+            self.confirmed.step(mark.confirmed_ms);
+        }
+    }
+
+    pub(crate) fn mark(&self) -> Option<Mark> {
+        let judgement = self.lock();
+        (self.is_set() && judgement.log_ahead_ms.is_none()).then(|| Mark {
+            confirmed_ms: self.confirmed_ms().saturating_sub(judgement.lent_ms),
+            provisional_since_ms: judgement.provisional_since_ms,
+        })
+    }
+
+    /// Compares the readings with the confirmed time, and slews, steps or doubts it.
+    pub(crate) fn observe(&self, readings: &Readings) {
+        let Some(median_ms) = median_ms(readings.voters_ms.clone(), readings.voters) else {
+            return;
+        };
+        if believes_own_clock() {
+            return self.confirmed.follow(median_ms);
+        }
+        let judgement = &mut *self.lock();
+        let witness = readings.witness(median_ms);
+        let expected_ms = if self.is_set() {
+            let confirmed_ms = self.confirmed_ms().saturating_sub(judgement.lent_ms);
+            Some(judgement.log_ahead_ms.unwrap_or(confirmed_ms))
+        } else {
+            judgement.last_known_ms(readings, median_ms, witness.is_some())
+        };
+        let Some(expected_ms) = expected_ms else {
+            return;
+        };
+        let voters_ms = readings.voters_ms.iter().copied();
+        let is_restart = |ms: u64| !judgement.was_confirmed && follows(ms, expected_ms);
+        let closest_ms = voters_ms
+            .clone()
+            .min_by_key(|ms| (!is_restart(*ms), ms.abs_diff(expected_ms)));
+        let closest_ms = closest_ms.unwrap_or(median_ms);
+        let proposed_ms = witness.map_or(closest_ms, |(ms, _)| ms);
+        let (is_restart, distance_ms) =
+            (is_restart(proposed_ms), proposed_ms.abs_diff(expected_ms));
+
+        // One fast clock must not end everybody's sessions. Until two clocks have agreed, it may be the right one.
+        judgement.was_witnessed |= witness.is_some();
+        let credible = voters_ms
+            .filter(|ms| !judgement.was_witnessed || ms.saturating_sub(proposed_ms) <= ROUGH_MS);
+        self.confirmed.hear(credible.fold(proposed_ms, u64::max));
+        judgement.compare(readings.own_ms, proposed_ms);
+
+        let is_steady = judgement.is_steady(difference(proposed_ms, expected_ms));
+        let is_synchronised = readings.is_synchronised && !judgement.disagrees;
+        // A clock that did not jump sides with this node's monotonic clock against a majority that did.
+        let is_unopposed = closest_ms.abs_diff(expected_ms) > NEAR_MS;
+        let confirmed_by = match witness {
+            _ if judgement.was_confirmed && distance_ms <= AGREE_MS => None,
+            Some((_, by))
+                if !judgement.was_confirmed || is_synchronised || (is_steady && is_unopposed) =>
+            {
+                Some(by)
+            }
+            _ if is_restart || (is_steady && distance_ms <= SHORT_GAP_MS) => {
+                Some("the last confirmed time")
+            }
+            _ => None,
+        };
+        if let Some(by) = confirmed_by {
+            self.accept(judgement, proposed_ms, by);
+        } else if distance_ms <= NEAR_MS {
+            self.confirmed.follow(proposed_ms);
+            self.end_doubt(judgement, "the last confirmed time");
+        } else {
+            self.doubt(judgement, expected_ms, proposed_ms);
+        }
+        judgement.offset_ms = difference(proposed_ms, self.confirmed_ms());
+        let uses_system = judgement.provisional_since_ms.is_none() && !judgement.disagrees;
+        self.uses_system.store(uses_system, Ordering::Relaxed);
+    }
+
+    fn doubt(&self, judgement: &mut Judgement, expected_ms: u64, proposed_ms: u64) {
+        if !self.is_set() || judgement.provisional_since_ms.is_none() {
+            tracing::warn!(
+                target: LOG_TARGET,
+                expected = moment_text(expected_ms),
+                proposed = moment_text(proposed_ms),
+                "the clock has jumped, so the time is provisional. Open sales continue, but deadlines and schedules \
+                 ignore the gap. Correct the clock, or run `onsale ctl clock confirm` if it is right"
+            );
+            self.changed.notify_one();
+        }
+        judgement.provisional_since_ms.get_or_insert(expected_ms);
+        let mut now_ms = expected_ms.saturating_add(judgement.lent_ms);
+        if judgement.log_ahead_ms.is_some() {
+            judgement
+                .log_ahead_ms
+                .take_if(|log_ms| *log_ms <= proposed_ms);
+            now_ms = now_ms.min(proposed_ms);
+            if now_ms.abs_diff(self.confirmed_ms()) > NEAR_MS {
+                self.confirmed.step(now_ms);
+            }
+        }
+        self.confirmed.follow(now_ms);
+    }
+
+    fn accept(&self, judgement: &mut Judgement, to_ms: u64, by: &str) {
+        let from_ms = if self.is_set() {
+            self.confirmed_ms()
+        } else {
+            judgement.mark_ms.unwrap_or(to_ms)
+        };
+        // A jump while the node runs must not end the checkouts under way either.
+        let since_ms = judgement
+            .was_confirmed
+            .then_some(from_ms.saturating_sub(SHORT_GAP_MS));
+        let since_ms = since_ms
+            .into_iter()
+            .chain(judgement.provisional_since_ms)
+            .min();
+        // An event's time can be a little ahead of a clock that was resumed from its mark.
+        let near_ms = from_ms.saturating_add(ROUGH_MS);
+        judgement.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap {
+            since_ms,
+            from_ms,
+            to_ms,
+        });
+        self.gap_from_ms
+            .store(judgement.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
+        if self.is_set() {
+            let (from, to) = (moment_text(from_ms), moment_text(to_ms));
+            tracing::info!(target: LOG_TARGET, from, to, "the node's time was stepped");
+        }
+        self.confirmed.step(to_ms);
+        self.confirmed.follow(to_ms);
+        (
+            judgement.was_confirmed,
+            judgement.offset_ms,
+            judgement.lent_ms,
+        ) = (true, 0, 0);
+        (judgement.log_ahead_ms, judgement.steady) = (None, None);
+        self.end_doubt(judgement, by);
+        self.changed.notify_one();
+    }
+
+    fn end_doubt(&self, judgement: &mut Judgement, by: &str) {
+        if judgement.provisional_since_ms.take().is_some() {
+            tracing::info!(target: LOG_TARGET, by, "the clock is confirmed");
+            self.changed.notify_one();
+        }
+    }
+
+    fn proposed_ms(&self, judgement: &Judgement) -> u64 {
+        self.confirmed_ms()
+            .saturating_add_signed(judgement.offset_ms)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Judgement> {
+        self.judgement
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Readings {
+    /// Returns the time for which a second source vouches, and that source.
+    fn witness(&self, median_ms: u64) -> Option<(u64, &'static str)> {
+        let agreeing = |clocks: &[u64]| {
+            clocks
+                .iter()
+                .filter(|ms| ms.abs_diff(median_ms) <= AGREE_MS)
+                .count()
+        };
+        let voters = agreeing(&self.voters_ms);
+        if voters * 2 > self.voters && voters + agreeing(&self.others_ms) > 1 {
+            Some((median_ms, "a majority of the nodes"))
+        } else {
+            self.is_synchronised
+                .then_some((self.own_ms, "time synchronisation"))
+        }
+    }
+}
+
+impl Judgement {
+    /// Returns the time at which the previous run ended, or `None` if the log has to be read for that.
+    fn last_known_ms(
+        &mut self,
+        readings: &Readings,
+        median_ms: u64,
+        has_witness: bool,
+    ) -> Option<u64> {
+        if has_witness || self.mark_ms.is_some_and(|ms| follows(median_ms, ms)) {
+            return self.mark_ms.or(Some(median_ms));
+        }
+        let log_ms = readings.log_ms?;
+        Some(match self.mark_ms {
+            // A time that a caller brought into the log confirms nothing.
+            Some(mark_ms) if self.provisional_since_ms.is_some() && !follows(log_ms, mark_ms) => {
+                mark_ms
+            }
+            // The mark is stale after a full disk, or a spell under an earlier release.
+            Some(mark_ms) if log_ms <= median_ms => mark_ms.max(log_ms),
+            Some(mark_ms) => mark_ms,
+            None if log_ms == 0 => median_ms,
+            None => {
+                self.log_ahead_ms = (log_ms > median_ms).then_some(log_ms);
+                log_ms
+            }
+        })
+    }
+
+    fn compare(&mut self, own_ms: u64, proposed_ms: u64) {
+        let offset_ms = difference(own_ms, proposed_ms);
+        let disagrees = offset_ms.unsigned_abs() > AGREE_MS;
+        if disagrees && !self.disagrees {
+            tracing::warn!(
+                target: LOG_TARGET,
+                offset_ms,
+                "the system clock disagrees with the other nodes. Check this machine's time synchronisation"
+            );
+        } else if self.disagrees && !disagrees {
+            tracing::info!(target: LOG_TARGET, "the system clock agrees with the other nodes again");
+        }
+        self.disagrees = disagrees;
+    }
+
+    fn is_steady(&mut self, offset_ms: i64) -> bool {
+        self.steady
+            .take_if(|(known_ms, _)| known_ms.abs_diff(offset_ms) > AGREE_MS);
+        let (_, since) = self.steady.get_or_insert((offset_ms, Instant::now()));
+        since.elapsed() >= STEADY
+    }
+}
+
+/// Returns whether a node that stopped at `last_ms` can start at `now_ms` without confirmation.
+fn follows(now_ms: u64, last_ms: u64) -> bool {
+    (last_ms.saturating_sub(NEAR_MS)..=last_ms.saturating_add(SHORT_GAP_MS)).contains(&now_ms)
+}
+
+fn difference(one_ms: u64, other_ms: u64) -> i64 {
+    one_ms.wrapping_sub(other_ms) as i64
+}
+
+impl Clock for NodeClock {
+    fn now_ms(&self) -> u64 {
+        self.confirmed.now_ms()
+    }
+
+    fn latest_ms(&self) -> u64 {
+        self.confirmed.latest_ms()
+    }
+
+    fn is_set(&self) -> bool {
+        self.confirmed.is_set()
+    }
+
+    fn may_be_slow(&self) -> bool {
+        let judgement = self.lock();
+        judgement.log_ahead_ms.is_some()
+            || (judgement.provisional_since_ms.is_some() && judgement.offset_ms < 0)
+    }
+
+    fn hear_caller(&self, caller_ms: u64) {
+        let mut judgement = self.lock();
+        let proposed_ms = self.proposed_ms(&judgement);
+        // A caller may share this machine's clock. It moves the time only at a start, as earlier releases did anyway,
+        // and the time stays provisional.
+        let is_open = self.is_set() && !judgement.was_confirmed && judgement.offset_ms > 0;
+        if is_open && caller_ms.abs_diff(proposed_ms) <= ROUGH_MS {
+            judgement.lent_ms += std::mem::take(&mut judgement.offset_ms).unsigned_abs();
+            self.confirmed.step(proposed_ms);
+        }
+    }
+
+    fn gap_after(&self, at_ms: u64) -> Option<Gap> {
+        if at_ms >= self.gap_from_ms.load(Ordering::SeqCst) {
+            return None;
+        }
+        self.lock().gap.filter(|gap| at_ms > gap.since_ms)
+    }
+}
+
+impl WallClock for NodeClock {
+    fn now_ms(&self) -> u64 {
+        if self.uses_system.load(Ordering::Relaxed) {
+            self.system.now_ms()
+        } else {
+            self.confirmed.latest_ms()
+        }
+    }
+
+    fn now_ns(&self) -> u64 {
+        self.system.now_ns()
+    }
+
+    fn confirmed_ms(&self) -> u64 {
+        self.confirmed.now_ms()
+    }
+
+    fn is_confirmed(&self) -> bool {
+        self.is_set()
+            && (self.uses_system.load(Ordering::Relaxed)
+                || self.lock().provisional_since_ms.is_none())
+    }
+
+    fn system_ms(&self) -> u64 {
+        self.system.now_ms()
+    }
+}

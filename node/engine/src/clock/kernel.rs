@@ -1,0 +1,38 @@
+//! Asks the kernel whether a time service, such as chrony or systemd-timesyncd, keeps the system clock synchronised.
+
+use std::sync::LazyLock;
+
+/// Returns whether the kernel's clock is synchronised and shows this time. A process can be given another clock.
+pub(crate) fn vouches_for(system_ms: u64) -> bool {
+    static IS_ALLOWED: LazyLock<bool> = LazyLock::new(is_allowed);
+    *IS_ALLOWED
+        && synchronised_s().is_some_and(|kernel_s| kernel_s.abs_diff(system_ms / 1_000) <= 1)
+}
+
+fn synchronised_s() -> Option<u64> {
+    // SAFETY: zeros are a valid `timex`. With `modes` 0, the call changes nothing and only fills the struct.
+    let (state, timex) = unsafe {
+        let mut timex: libc::timex = std::mem::zeroed();
+        (libc::syscall(libc::SYS_adjtimex, &raw mut timex), timex)
+    };
+    let is_synchronised = (0..libc::c_long::from(libc::TIME_ERROR)).contains(&state);
+    is_synchronised.then_some(timex.time.tv_sec as u64)
+}
+
+/// A system call filter may kill the caller, as the systemd unit of release 0.3 does. A child process tries it first.
+fn is_allowed() -> bool {
+    // SAFETY: the child makes only system calls, and exits without running any handler.
+    unsafe {
+        if libc::prctl(libc::PR_GET_SECCOMP) == 0 {
+            return true;
+        }
+        let child = libc::fork();
+        if child == 0 {
+            libc::prctl(libc::PR_SET_DUMPABLE, 0, 0, 0, 0);
+            synchronised_s();
+            libc::_exit(0);
+        }
+        let mut status = 0;
+        child > 0 && libc::waitpid(child, &raw mut status, 0) == child && status == 0
+    }
+}

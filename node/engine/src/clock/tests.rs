@@ -1,0 +1,172 @@
+//! The clock's decisions, with clocks that are off by a given number of milliseconds.
+
+use ClockState::{Confirmed, Disagrees, Provisional, Starting};
+
+use super::*;
+
+const START_MS: u64 = 1_795_000_000_000;
+const HOUR: i64 = 3_600_000;
+const DAY: i64 = 24 * HOUR;
+
+struct System(AtomicU64);
+
+impl WallClock for System {
+    fn now_ms(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+struct Node {
+    clock: NodeClock,
+    system: Arc<System>,
+    started: Instant,
+    readings: Readings,
+}
+
+impl Node {
+    /// Starts a node whose log ends at `START_MS`. Its own clock is the first.
+    async fn start(mark: Option<Mark>, offsets: &[i64]) -> Node {
+        let system = Arc::new(System(START_MS.saturating_add_signed(offsets[0]).into()));
+        let clock = NodeClock::new(Arc::clone(&system) as _);
+        if let Some(mark) = mark {
+            clock.resume(mark);
+        }
+        assert_eq!(clock.status().state, Starting);
+        let readings = Readings {
+            voters: offsets.len() | 1,
+            log_ms: Some(START_MS),
+            ..Readings::default()
+        };
+        let mut node = Node {
+            clock,
+            system,
+            started: Instant::now(),
+            readings,
+        };
+        node.run(0, offsets).await;
+        node
+    }
+
+    fn at(&self, offset: i64) -> u64 {
+        (START_MS + self.started.elapsed().as_millis() as u64).saturating_add_signed(offset)
+    }
+
+    /// Returns the state afterwards, and the offset of the confirmed time.
+    async fn run(&mut self, seconds: u64, offsets: &[i64]) -> (ClockState, i64) {
+        for second in 0..=seconds {
+            tokio::time::advance(Duration::from_secs(second.min(1))).await;
+            self.readings.voters_ms = offsets.iter().map(|offset| self.at(*offset)).collect();
+            self.readings.own_ms = self.readings.voters_ms[0];
+            self.system.0.store(self.readings.own_ms, Ordering::Relaxed);
+            self.clock.observe(&self.readings);
+        }
+        let status = self.clock.status();
+        (status.state, difference(status.confirmed_ms, self.at(0)))
+    }
+}
+
+const MARK: Option<Mark> = Some(Mark {
+    confirmed_ms: START_MS,
+    provisional_since_ms: None,
+});
+
+#[tokio::test(start_paused = true)]
+async fn wrong_clock_at_boot_leaves_no_trace() {
+    for (mark, wrong) in [
+        (MARK, HOUR),
+        (MARK, 730 * DAY),
+        (None, 2 * DAY),
+        (MARK, -20_000 * DAY),
+    ] {
+        let first = Node::start(mark, &[wrong]).await;
+        let mut node = Node::start(first.clock.mark(), &[wrong]).await;
+        assert_eq!(node.run(100, &[wrong]).await, (Provisional, 0));
+        assert_eq!(WallClock::now_ms(&node.clock), node.at(wrong.max(0)));
+        assert_eq!(node.clock.may_be_slow(), wrong < 0);
+        assert!(!node.clock.is_confirmed());
+        assert_eq!(node.run(0, &[9_000]).await, (Confirmed, 9_000));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn holiday_is_confirmed_by_a_second_source() {
+    let gap = 14 * DAY;
+    for source in ["operator", "kernel", "standby"] {
+        let mut node = Node::start(MARK, &[gap]).await;
+        assert!(!node.clock.confirm(node.at(gap - HOUR)));
+        node.clock.hear_caller(node.at(gap + HOUR));
+        assert_eq!(node.run(5, &[gap]).await, (Provisional, 0));
+        match source {
+            "operator" => assert!(node.clock.confirm(node.at(gap - 50_000))),
+            "kernel" => node.readings.is_synchronised = true,
+            _ => node.readings.others_ms = vec![node.at(gap)],
+        }
+        assert_eq!(node.run(0, &[gap]).await, (Confirmed, gap), "{source}");
+        let ends = [START_MS, START_MS + 1, node.at(DAY)]
+            .map(|ms| node.clock.gap_after(ms).map(|it| it.to_ms));
+        assert_eq!(ends, [None, Some(node.at(gap)), None]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn correction_in_either_direction_needs_no_restart() {
+    for jump in [HOUR, -HOUR] {
+        let mut node = Node::start(MARK, &[0]).await;
+        assert_eq!(node.run(10, &[jump / 6]).await, (Provisional, 0));
+        assert_eq!(node.run(10, &[jump / 6]).await, (Confirmed, jump / 6));
+        node.run(0, &[jump]).await;
+        node.clock.hear_caller(node.at(jump));
+        assert_eq!(node.run(100, &[jump]).await, (Provisional, jump / 6));
+        node.readings.is_synchronised = true;
+        assert_eq!(node.run(0, &[jump]).await, (Confirmed, jump));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_with_a_wrong_clock_uses_the_time_of_the_others() {
+    for wrong in [DAY, -DAY] {
+        let mut node = Node::start(MARK, &[wrong, 0]).await;
+        for clocks in [&[wrong, 0][..], &[wrong, 0, 0], &[wrong, 0]] {
+            assert_eq!(node.run(30, clocks).await, (Disagrees, 0));
+        }
+        assert_eq!(WallClock::now_ms(&node.clock), node.at(0));
+        assert_eq!(node.run(0, &[0, wrong, 0]).await, (Confirmed, 0));
+        assert_eq!(node.clock.latest_ms(), node.at(0));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
+    let mut node = Node::start(MARK, &[DAY; 3]).await;
+    assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
+    assert_eq!(node.run(10, &[9 * DAY; 3]).await, (Provisional, DAY));
+    assert_eq!(
+        node.run(99, &[9 * DAY, 9 * DAY, DAY]).await,
+        (Provisional, DAY)
+    );
+    assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
+    assert_eq!(node.run(20, &[2 * DAY; 3]).await, (Confirmed, 2 * DAY));
+}
+
+#[tokio::test(start_paused = true)]
+async fn log_that_is_ahead_does_not_advance_the_clock() {
+    let mut node = Node::start(None, &[-9 * DAY]).await;
+    assert_eq!(node.run(30, &[-9 * DAY]).await, (Provisional, -9 * DAY));
+    assert_eq!(node.clock.mark(), None);
+    assert_eq!(node.run(0, &[DAY]).await, (Provisional, -30_000));
+    assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn caller_moves_the_time_without_confirming_it() {
+    let mut node = Node::start(MARK, &[DAY]).await;
+    node.clock.hear_caller(node.at(DAY));
+    assert_eq!(node.run(99, &[DAY]).await, (Provisional, DAY));
+    assert_eq!(node.clock.mark().unwrap().confirmed_ms, node.at(0));
+    assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
+}
+
+#[test]
+fn kernel_does_not_vouch_for_another_time() {
+    assert!(!kernel::vouches_for(1_000));
+}

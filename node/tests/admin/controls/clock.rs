@@ -1,0 +1,39 @@
+//! A single server that starts long after its last confirmed time.
+
+use super::*;
+
+/// 2020-01-01, with its checksum.
+const MARK: &str = "1577836800000 0 50a3d8baacff2406\n";
+
+#[test]
+#[ignore = "upgrade: needs libfaketime"]
+fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
+    let mut first = crate::nodes::start(1, Config::default());
+    first.kill(0);
+    std::fs::write(first.folder().join("node-1/snapshots/clock"), MARK).unwrap();
+    // A synchronised kernel would confirm the time at once, unless the process has another one.
+    let now_s = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let (_directory, program) =
+        crate::released::unfinished::with_clock(PROGRAM.as_ref(), now_s + 30);
+    let local = Local::resume(program, &[first.folder().join("node-1.toml")]).unwrap();
+    let shop = Shop::at(local, 0);
+    assert_eq!(shop.get(0, "/readyz")["clock"], "provisional");
+    assert!(shop.ctl("clock").unwrap().contains("provisional"));
+    let hold = best(shop.event, 2);
+    let held = shop.hold(&hold).unwrap();
+    assert!(held.deadline_ms < 1_578_000_000_000);
+
+    let refused = shop.ctl("clock confirm 2021-01-01T00:00:00Z").unwrap_err();
+    assert!(
+        refused.contains("correct the node's system clock"),
+        "{refused}"
+    );
+    shop.ctl(&format!("clock confirm {}", moment_in(Duration::ZERO)))
+        .unwrap();
+    assert_eq!(shop.get(0, "/v1/nodes/1/clock")["state"], "confirmed");
+    assert_eq!(shop.hold(&hold).unwrap().deadline_ms, held.deadline_ms);
+    assert!(shop.hold(&best(shop.event, 1)).unwrap().deadline_ms > now_s * 1_000);
+    let event = shop.get(0, &format!("/v1/events/{}", shop.event));
+    assert_eq!(event["seats"]["held"], 4);
+    shop.must_have_audited("clock/confirm");
+}
