@@ -113,6 +113,7 @@ messages! {
     69 FinishTestPaymentRequest => query::<pb::FinishTestPaymentRequest>;
     70 AbandonPaymentRequest => query::<pb::AbandonPaymentRequest>;
     71 ProbeSalesRequest => query::<pb::ProbeSalesRequest>;
+    72 AnnounceShopRequest => query::<pb::AnnounceShopRequest>;
 }
 
 /// What is decoded is written so that it decodes to the same.

@@ -32,6 +32,7 @@ mod locks;
 pub mod logging;
 mod login;
 mod mail_server;
+mod master_key;
 mod moves;
 mod nodes;
 pub mod notifications;

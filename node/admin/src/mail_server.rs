@@ -4,12 +4,12 @@ use onsale_api::mail_server::{MailServer, MailSettings, TestMailServer};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_engine::master_key::mail_context;
 use proto::log::v1::PutMailServer;
 use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::notifications::StaffEmail;
-use crate::notifications::dispatcher::account;
 use crate::uploads::organiser;
 
 impl Admin {
@@ -103,11 +103,12 @@ impl Admin {
                     format!("cannot encrypt the password: {why}"),
                 )
             })?;
-            let encrypted = master.encrypt_secret(&account(&put), &server.password);
+            let encrypted = master.encrypt_secret(&mail_context(&put), &server.password);
             put.encrypted_password = encrypted
                 .ok_or_else(|| Problem::new(Reason::Internal, "cannot encrypt the password"))?
                 .into();
-        } else if let Some(known) = known.filter(|known| account(known) == account(&put)) {
+        } else if let Some(known) = known.filter(|known| mail_context(known) == mail_context(&put))
+        {
             (put.encrypted_password, put.is_trusted) = (known.encrypted_password, known.is_trusted);
         } else if !put.username.is_empty() {
             return Err(Problem::bad_request(

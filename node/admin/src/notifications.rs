@@ -4,6 +4,9 @@ pub mod dispatcher;
 pub use self::dispatcher::Dispatcher;
 mod invoices;
 mod letterhead;
+mod links;
+#[doc(hidden)]
+pub use self::links::{LinkTarget, OwnShop};
 mod messages;
 mod notices;
 mod order_messages;

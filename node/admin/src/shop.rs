@@ -1,7 +1,7 @@
 //! The storefront's partner, API key and secret.
 //!
 //! The key and the secret are derived from the master key. All nodes therefore have the same ones, and neither the log
-//! nor a backup contains them.
+//! nor a backup reveals them. They survive a rotation of that key, and change when links are revoked.
 
 use std::sync::Arc;
 
@@ -32,14 +32,25 @@ pub(crate) fn partner() -> Partner {
 
 /// Returns the secret that seals the shop's links, unless the configuration has one.
 pub fn secret(master: &Master) -> String {
-    hex::encode(master.derive("shop secret", &[]))
+    hex::encode(master.derive_revocable("shop secret", &[]))
 }
 
 /// The salt is random, so the key that replaces a revoked one differs from it.
 fn derived_key(master: &Master, salt: &[u8]) -> Option<key::NewKey> {
-    let secret = master.derive("shop key", salt);
+    let secret = master.derive_revocable("shop key", salt);
     let bytes = [&KEY_ID[..], &secret[..16], salt].concat();
     Some(key::make(bytes.try_into().ok()?))
+}
+
+pub(crate) fn new_key(master: &Master) -> anyhow::Result<PutKey> {
+    let made = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
+    Ok(PutKey {
+        key_id: made.key_id,
+        partner_id: ID.into(),
+        salt: made.salt.into(),
+        hash: made.hash.into(),
+        ..PutKey::default()
+    })
 }
 
 impl Admin {
@@ -72,15 +83,7 @@ impl Admin {
             "another partner has the shop's ID {ID}. Add a partner for the shop, and set shop.api_key to its key"
         );
         if !map.keys.contains_key(&key_id) {
-            let made = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
-            let put = PutKey {
-                key_id: made.key_id,
-                partner_id: ID.into(),
-                salt: made.salt.into(),
-                hash: made.hash.into(),
-                ..PutKey::default()
-            };
-            map = cluster.change_map(Change::PutKey(put)).await?;
+            map = cluster.change_map(Change::PutKey(new_key(master)?)).await?;
         }
         let stored = map
             .keys

@@ -16,6 +16,7 @@ use onsale_auth::issuer::{Claims, IssuerConfig};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password;
 use onsale_auth::role::Right;
+use onsale_engine::master_key::sign_on_context;
 use proto::log::v1::PutIdentityProvider;
 use proto::log::v1::map_change::Change;
 
@@ -29,13 +30,6 @@ const LOG_TARGET: &str = "onsale::access::issuer";
 /// Precedes the organiser in the ID of a stored provider. The ID of a configured one is its issuer URL.
 const STORED: &str = "team:";
 const SECRET_BYTES_MAX: usize = 1_024;
-
-fn sealed_for(provider: &PutIdentityProvider) -> String {
-    format!(
-        "identity provider {}\n{}",
-        provider.issuer, provider.organiser
-    )
-}
 
 fn no_master(why: anyhow::Error) -> Problem {
     Problem::new(
@@ -118,7 +112,7 @@ impl Admin {
                         .shop_master()
                         .await
                         .map_err(no_master)?
-                        .encrypt_secret(&sealed_for(&put), secret);
+                        .encrypt_secret(&sign_on_context(&put), secret);
                     sealed
                         .ok_or_else(|| {
                             Problem::new(Reason::Internal, "cannot encrypt the client secret")
@@ -256,7 +250,7 @@ impl Admin {
                     .shop_master()
                     .await
                     .map_err(no_master)?
-                    .decrypt_secret(&sealed_for(&stored), &stored.sealed_secret);
+                    .decrypt_secret(&sign_on_context(&stored), &stored.sealed_secret);
                 let why = "the client secret was saved under another master key. Enter it again on the Team page";
                 client.config.client_secret =
                     secret.ok_or_else(|| Problem::new(Reason::Conflict, why))?;

@@ -16,6 +16,8 @@ pub mod ledger;
 pub mod listing;
 pub mod local_time;
 pub mod mail_server;
+#[doc(hidden)]
+pub mod master_key;
 pub mod operation;
 pub mod pairing;
 pub mod performance;

@@ -118,6 +118,9 @@ pub enum Noun {
     /// Manage personal data: purposes, retention, export and erasure.
     #[command(subcommand)]
     Privacy(super::privacy::Privacy),
+    /// Check and rotate the master key, and revoke links after a leak.
+    #[command(subcommand)]
+    MasterKey(super::master_key::Verb),
     /// Find, cancel and reinstate orders. Searches use the index of the node at --url.
     Orders {
         #[command(subcommand)]

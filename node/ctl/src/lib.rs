@@ -22,6 +22,7 @@ mod files;
 mod leases;
 mod ledger;
 mod listing;
+mod master_key;
 mod nodes;
 mod operations;
 mod order_details;
@@ -147,6 +148,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
+        args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
         args::Noun::Profile(verb) => profile::run(&client, verb)?,

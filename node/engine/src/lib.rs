@@ -26,6 +26,8 @@ pub mod forward;
 pub mod gateway;
 pub mod hold_outcomes;
 pub mod input;
+#[doc(hidden)]
+pub mod master_key;
 pub mod monitoring;
 pub mod moves;
 pub mod notifier;
@@ -40,6 +42,8 @@ pub mod routing;
 pub mod season;
 pub mod seat_names;
 pub mod shedding;
+#[doc(hidden)]
+pub mod shops;
 pub mod summary;
 pub mod throttle;
 pub mod trace;

@@ -5,6 +5,7 @@
 
 mod config;
 mod decryptor;
+mod keyring;
 mod master;
 mod master_file;
 mod person_search;

@@ -56,6 +56,11 @@ pub trait Router: Send + Sync + 'static {
     fn master_file(&self) -> Arc<MasterFile> {
         Arc::default()
     }
+    /// Returns the separate shop instances that have announced themselves.
+    #[doc(hidden)]
+    fn shops(&self) -> Option<&crate::shops::Shops> {
+        None
+    }
     /// Returns the node's recommendations, if it has an index.
     fn also_bought(&self) -> Option<Arc<AlsoBought>> {
         None

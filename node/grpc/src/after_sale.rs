@@ -405,6 +405,15 @@ impl AfterSaleService for AfterSale {
             .map(Response::new)
     }
 
+    async fn announce_shop(
+        &self,
+        request: Request<pb::AnnounceShopRequest>,
+    ) -> Answer<pb::AnnounceShopResponse> {
+        crate::shops::announce(&self.entrance, request)
+            .await
+            .map(Response::new)
+    }
+
     async fn send_link(
         &self,
         request: Request<pb::SendLinkRequest>,

@@ -38,6 +38,7 @@ mod seat_maps;
 mod seats;
 mod server;
 mod session;
+mod shops;
 mod sign_in;
 mod slow_calls;
 mod staleness;

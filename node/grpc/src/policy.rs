@@ -95,6 +95,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_ORDER_DETAILS => (Right::Sell, Scope::Event, CORE),
         rpc::LIST_ORDERS => (Right::Sell, Scope::Listing, Some(Holds)),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::ANNOUNCE_SHOP => (Right::Sell, Scope::Listing, CORE),
         rpc::ASK_REMINDER => (Right::Sell, Scope::Event, CORE),
         rpc::EXPORT_SUBJECT => (Right::Sell, Scope::Listing, Some(Browsing)),
         rpc::ERASE_SUBJECT | rpc::GET_ERASURE => (Right::Sell, Scope::Listing, CORE),

@@ -1,12 +1,16 @@
-//! `VaultService`: answers other nodes' searches for encrypted personal data.
+//! `VaultService`: answers other nodes' searches for encrypted personal data, and their calls about keys.
 
 use std::sync::Arc;
 
+use onsale_engine::master_key;
 use onsale_engine::privacy_search::leader::here;
 use onsale_engine::routing::Router;
 use proto::channel::v1::FailureReason;
 use proto::cluster::v1::vault_service_server::VaultService;
-use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
+use proto::cluster::v1::{
+    FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse,
+    RelayShopRequest, RelayShopResponse,
+};
 use tonic::{Request, Response, Status};
 
 use crate::status;
@@ -25,5 +29,22 @@ impl VaultService for VaultReads {
             Some(Err(why)) => Err(status::rejected(why, 0)),
             None => Err(status::failed(FailureReason::NoLeader, 0)),
         }
+    }
+
+    async fn get_key_status(
+        &self,
+        _: Request<GetKeyStatusRequest>,
+    ) -> Result<Response<GetKeyStatusResponse>, Status> {
+        Ok(Response::new(master_key::status(&*self.0).await))
+    }
+
+    async fn relay_shop(
+        &self,
+        request: Request<RelayShopRequest>,
+    ) -> Result<Response<RelayShopResponse>, Status> {
+        if let Some(shops) = self.0.shops() {
+            shops.insert(request.into_inner());
+        }
+        Ok(Response::new(RelayShopResponse {}))
     }
 }

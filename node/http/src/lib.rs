@@ -34,6 +34,7 @@ mod listener;
 mod live;
 mod login;
 mod mail_server;
+mod master_key;
 mod metrics;
 mod moves;
 mod nodes;

@@ -77,6 +77,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Cluster", crate::clock::rows);
     rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
+    rows.part("Cluster", crate::master_key::rows);
     rows.part("Cluster", crate::shedding::rows);
     rows.part("Cluster", crate::feature_flags::rows);
     rows.part("Description", description_rows);

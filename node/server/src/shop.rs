@@ -1,5 +1,6 @@
 //! Connects the storefront to nodes and gives it a port, inside a node or in a process of its own.
 
+pub(crate) mod email_links;
 pub mod embedded;
 pub mod metrics;
 

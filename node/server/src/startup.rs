@@ -175,7 +175,8 @@ impl Running {
         let components = Components { wall, ..components };
         export(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
-        let courier = Dispatcher::new(&config.post, &place, &breakers)?;
+        let mut courier = Dispatcher::new(&config.post, &place, &breakers)?;
+        courier.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
         let courier = Arc::new(courier.on_node(&registry, config.node.background_niceness)?);
         let shedding = shedding::Watch {
             config: config.shedding.clone(),
@@ -243,6 +244,7 @@ impl Running {
             tracer: tracer.clone(),
         }));
         tokio::spawn(Arc::clone(&admin).keep_retention());
+        Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).keep_schedules());
         let http = Http::start(
             onsale_http::Settings {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::health::{ONLY_IF_SELLING, Problem};
 use crate::metrics::{Metrics, RouteSeries};
 
+#[derive(Clone)]
 pub struct Starting(pub(crate) Arc<Metrics>);
 
 impl Starting {

@@ -176,6 +176,28 @@ check(13, "the new seat is reserved during payment, or else the slower buyer is 
   }
 }, { languages: ["en"] });
 
+check(13, "emails link to an order and its gift after an instance's secret is replaced", async ({ cluster, url, tab }) => {
+  const [id, page, instance] = [await cluster.event(THEATRE), await tab(), await cluster.instance()];
+  await buy(page, url(`/e/${id}/tickets`, instance.url), { email: "giver@example.org" });
+  await go(page, "a[href$='/give?place=2']");
+  await page.fill("[name=name]", "Lei");
+  await page.fill("[name=email]", "lei@example.org");
+  await go(page);
+  await confirm(page, "given");
+  const link = async (address, pattern) => (await cluster.email(address, pattern)).links.find((one) => /\/[ot]\//.test(one));
+  const old = [await link("giver@example.org", /\/o\//), await link("lei@example.org", /\/t\//)];
+
+  await instance.kill();
+  instance.env.ONSALE_SHOP_SECRETS = "a secret that is in no node's configuration";
+  await instance.start();
+  for (const one of old) assert.equal((await fetch(one)).status, 404);
+  await cluster.call("POST", `/v1/events/${id}/postpone`, { starts_at: soon(200 * 86400), answer_until: soon(20 * 86400) });
+  await page.goto(await link("giver@example.org", /event\.moved/));
+  assert.equal((await codes(page)).length, 1);
+  await page.goto(await link("lei@example.org", /event\.moved/));
+  assert.ok(await cluster.accepts(id, await scan(page.locator("#rotating svg"))));
+}, { cluster: {}, languages: ["en"] });
+
 check(13, "only the recipient of a gift gets its new code", async ({ cluster, language, url, tab, text }) => {
   const [id, page, friend] = [await cluster.event(THEATRE), await tab(), await tab()];
   const [giver, recipient, name] = [`giver-${language}@example.org`, `recipient-${language}@example.org`, "李雷 <b>&"];

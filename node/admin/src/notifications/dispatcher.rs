@@ -31,7 +31,7 @@ use prometheus::Registry;
 use tokio::sync::Semaphore;
 
 use self::destination::{Destination, Rendering};
-pub(crate) use self::mail_servers::{STORED_SERVER, account};
+pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
 use self::session::Session;
 use super::messages::Stationery;
@@ -62,6 +62,8 @@ pub struct Dispatcher {
     stationery: Arc<Stationery>,
     rendering: Rendering,
     sign_ins: sign_in::SignIns,
+    #[doc(hidden)]
+    pub own_shop: Option<super::links::OwnShop>,
     metrics: DeliveryMetrics,
 }
 
@@ -99,6 +101,7 @@ impl Dispatcher {
             names: SeatNames::default(),
             stationery: Arc::new(Stationery::new(config)?),
             sign_ins: Default::default(),
+            own_shop: None,
             rendering: Rendering {
                 threads: Arc::new(Semaphore::new((cores / 2).max(2))),
                 niceness: priority::IDLE,

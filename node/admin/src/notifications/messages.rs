@@ -11,11 +11,13 @@ use onsale_api::ledger;
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
+use onsale_engine::routing::ClusterRouter;
 use post::{Carries, DestinationConfig, Letter};
 use serde_json::{Value, json};
 
 use super::invoices::{EventFacts, InvoiceDraft, event_json};
 pub use super::letterhead::{Letterhead, SaleFacts, Stationery};
+use super::links::{LinkTarget, OwnShop};
 use super::notices::{self, Facts, Format};
 use super::reversals;
 use crate::order_details::WholeOrder;
@@ -35,8 +37,8 @@ pub struct Draft {
 enum Subject {
     Order(Box<WholeOrder>),
     Paper(Box<WholeOrder>),
-    /// An email or SMS, with its recipient.
-    Notice(Box<Facts>, Arc<Envelope>),
+    /// An email or SMS, with its recipient and the partner that gave the contact.
+    Notice(Box<Facts>, Arc<Envelope>, PartnerId, LinkTarget),
     Invoice(Box<InvoiceDraft>),
     Posting(Value),
 }
@@ -115,6 +117,8 @@ impl Draft {
                 Subject::Notice(
                     Box::new(Facts::of(sale, entry, reversal.clone())?),
                     Arc::clone(contact),
+                    partner,
+                    link_target(sale, entry, order),
                 )
             }
         };
@@ -135,7 +139,7 @@ impl Draft {
                 whole.open_holders(decryptor)?;
                 decryptor.open(whole.contact.as_ref())?
             }
-            Subject::Notice(facts, contact) => {
+            Subject::Notice(facts, contact, ..) => {
                 facts.open(decryptor)?;
                 decryptor.open(Some(contact))?
             }
@@ -143,6 +147,16 @@ impl Draft {
             Subject::Posting(_) => Person::default(),
         };
         Ok(())
+    }
+
+    /// Makes the opened contact's link again, if it leads to Onsale's own shop.
+    pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: u64) {
+        if let (Some(shop), &Subject::Notice(_, _, partner, target)) = (shop, &self.subject) {
+            let target = LinkTarget { event_id, ..target };
+            if let Some(link) = shop.link(router, &self.to.order_url, partner, target) {
+                self.to.order_url = link;
+            }
+        }
     }
 
     /// Returns the order that the message is about, even if it goes to the recipient of a gift.
@@ -158,7 +172,7 @@ impl Draft {
             Subject::Order(whole) => whole.json(head.event_id, &head.map, None),
             Subject::Paper(whole) => paper(whole, head, contact),
             Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(head)),
-            Subject::Notice(facts, _) => {
+            Subject::Notice(facts, ..) => {
                 let written = notice.insert(notices::write(facts, head, contact, format_for(to)));
                 json!({ "name": written.name, "to": written.to })
             }
@@ -226,6 +240,25 @@ fn recipient(
         _ => return Some((sale.order(order?)?.partner, sale.contact(order?)?)),
     };
     Some((kept.partner, &kept.envelope))
+}
+
+fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
+    let (order, gift) = match entry.what {
+        OutboxTopic::SlowPayment { .. } => (sale.slow_payment_of(entry).map(|it| it.order), None),
+        OutboxTopic::Given { place, .. }
+        | OutboxTopic::GiftMoved { place }
+        | OutboxTopic::GiftCancelled { place }
+        | OutboxTopic::GiftPassedOn { place, .. } => (order, Some(place)),
+        topic => (order.filter(|_| !topic.is_for_guest()), None),
+    };
+    LinkTarget {
+        order_id: order.map(|order| order.0.to_be_bytes()),
+        email_changes: order
+            .and_then(|order| sale.case(order))
+            .map_or(0, |case| case.email_changes),
+        gift_place: gift.map(|place| u32::from(place) + 1),
+        ..LinkTarget::default()
+    }
 }
 
 fn format_for(destination: &DestinationConfig) -> Format {

@@ -139,6 +139,8 @@ impl Admin {
             self.sight(event_id),
         );
         let stationery = Arc::clone(self.parts.courier.stationery());
+        let own_shop = self.parts.courier.own_shop.clone();
+        let router = Arc::clone(&self.parts.place);
         let render = move || -> Result<Vec<T>, Problem> {
             let _turn = turn;
             let head = Letterhead::new(&stationery, &map, &event, facts, seats);
@@ -149,6 +151,7 @@ impl Admin {
             let mut kept = Vec::new();
             for mut draft in drafts {
                 draft.open(&sight).map_err(Problem::rejected)?;
+                draft.renew_link(own_shop.as_ref(), &router, event_id);
                 let message = draft.write(&head, &destination, 0);
                 let Some(notice) = message.notice else {
                     continue;

@@ -12,7 +12,9 @@ pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
 
 /// What answers a search of a resting event in which nothing would be found.
 pub struct VaultNote {
-    master: Option<u64>,
+    pub(crate) master: Option<u64>,
+    /// The number of envelopes that each master key opens.
+    pub(crate) by_key: Vec<(u64, u32)>,
     has_taken_any: bool,
     has_unfolded: bool,
     /// The low bits of all tags, sorted. Tags are keyed hashes, so few others share them.
@@ -24,6 +26,7 @@ impl VaultNote {
         let tags: BTreeSet<u32> = vault.tags().map(|tag| tag as u32).collect();
         VaultNote {
             master: vault.master(),
+            by_key: Vec::from_iter(vault.by_key().clone()),
             has_taken_any: vault.taken() > 0,
             has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
             tags: tags.into_iter().collect(),

@@ -3,14 +3,18 @@
 //! Each envelope has a random key of its own (AES-256-GCM), so a node seals without reading the sale first. That key is
 //! wrapped under a key derived from the master key, with the event as associated data. Tags are HMAC-SHA256, cut to 128
 //! bits. They include the event, so equal texts in two events cannot be linked without the master key.
+//!
+//! After a rotation, the current key wraps and encrypts, while tags and derived IDs still come from the first key.
 
 use std::fmt;
+use std::sync::Arc;
 
 use domain::ids::PartnerId;
 use domain::rejection::Rejection;
 use domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
 use onsale_api::privacy::{Field, Person, spelling};
 use onsale_auth::secret::random;
+use proto::log::v1::Keyring;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
 use units::text::person::{self, Terms};
@@ -20,11 +24,74 @@ const PADDED_BYTES: usize = 64;
 /// An envelope's key encrypts one message only, so its nonce may be fixed.
 const ONLY_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
+/// The cluster's master keys.
+#[derive(Clone)]
 pub struct Master {
-    id: u64,
-    wrapping: LessSafeKey,
+    /// The retired keys, oldest first, and then the current one.
+    pub(super) keys: Vec<Key>,
+    /// Other keys from the file. A node may see data under a new key before its map has the rotation.
+    pub(super) spare: Vec<Key>,
+    pub(super) link_key: [u8; 32],
+    /// The default until a key is rotated or links are revoked.
+    pub(super) keyring: Keyring,
     hashing: hmac::Key,
-    deriving: hmac::Key,
+}
+
+#[derive(Clone)]
+pub(super) struct Key {
+    pub id: u64,
+    pub secret: [u8; 32],
+    pub deriving: [u8; 32],
+    wrapping: Arc<LessSafeKey>,
+}
+
+impl Key {
+    pub fn new(secret: &[u8; 32]) -> Key {
+        let id = sign(secret, b"onsale master id");
+        Key {
+            // Never 0, which stands for a node without a key.
+            id: u64::from_le_bytes(std::array::from_fn(|at| id[at])) | 1,
+            secret: *secret,
+            deriving: sign(secret, b"onsale deriving"),
+            wrapping: Arc::new(
+                cipher(&sign(secret, b"onsale wrapping")).expect("SHA-256 gives 32 bytes"),
+            ),
+        }
+    }
+}
+
+fn sign(key: &[u8; 32], message: &[u8]) -> [u8; 32] {
+    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), message);
+    std::array::from_fn(|at| tag.as_ref()[at])
+}
+
+pub(super) fn derive(key: &[u8; 32], purpose: &str, salt: &[u8]) -> [u8; 32] {
+    sign(key, &[purpose.as_bytes(), &[0], salt].concat())
+}
+
+fn encrypt(
+    cipher: &LessSafeKey,
+    nonce: [u8; NONCE_LEN],
+    event_id: u64,
+    mut bytes: Vec<u8>,
+) -> Option<Vec<u8>> {
+    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
+    cipher
+        .seal_in_place_append_tag(nonce, Aad::from(event), &mut bytes)
+        .ok()?;
+    Some(bytes)
+}
+
+fn decrypt(
+    cipher: &LessSafeKey,
+    nonce: [u8; NONCE_LEN],
+    event_id: u64,
+    bytes: &[u8],
+) -> Option<Vec<u8>> {
+    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
+    let mut bytes = bytes.to_vec();
+    let opened = cipher.open_in_place(nonce, Aad::from(event), &mut bytes);
+    Some(opened.ok()?.to_vec())
 }
 
 fn cipher(key: &[u8]) -> Option<LessSafeKey> {
@@ -35,26 +102,44 @@ fn cipher(key: &[u8]) -> Option<LessSafeKey> {
 
 impl Master {
     pub fn new(secret: &[u8; 32]) -> Master {
-        let root = hmac::Key::new(hmac::HMAC_SHA256, secret);
-        let derived = |label: &str| hmac::sign(&root, label.as_bytes());
-        let id = derived("onsale master id");
+        let key = Key::new(secret);
         Master {
-            // Never 0, which stands for a node without a key.
-            id: u64::from_le_bytes(std::array::from_fn(|at| id.as_ref()[at])) | 1,
-            wrapping: cipher(derived("onsale wrapping").as_ref()).expect("SHA-256 gives 32 bytes"),
-            deriving: hmac::Key::new(hmac::HMAC_SHA256, derived("onsale deriving").as_ref()),
-            hashing: hmac::Key::new(hmac::HMAC_SHA256, derived("onsale hashing").as_ref()),
+            link_key: key.deriving,
+            keys: vec![key],
+            spare: Vec::new(),
+            keyring: Keyring::default(),
+            hashing: hmac::Key::new(hmac::HMAC_SHA256, &sign(secret, b"onsale hashing")),
         }
     }
 
-    /// Derives a secret that is the same on all nodes, and reveals nothing about the master key.
+    /// Derives a value that is the same on all nodes, never changes, and reveals nothing about the master key.
     pub fn derive(&self, purpose: &str, salt: &[u8]) -> [u8; 32] {
-        let tag = hmac::sign(&self.deriving, &[purpose.as_bytes(), &[0], salt].concat());
-        std::array::from_fn(|at| tag.as_ref()[at])
+        derive(&self.keys[0].deriving, purpose, salt)
     }
 
+    /// Derives a credential. It survives a rotation, and changes when links are revoked.
+    #[doc(hidden)]
+    pub fn derive_revocable(&self, purpose: &str, salt: &[u8]) -> [u8; 32] {
+        derive(&self.link_key, purpose, salt)
+    }
+
+    /// Returns the ID of the cluster's first key, which all its envelopes carry.
     pub fn id(&self) -> u64 {
-        self.id
+        self.keys[0].id
+    }
+
+    /// Returns the ID of the current key.
+    #[doc(hidden)]
+    pub fn key_id(&self) -> u64 {
+        self.current().id
+    }
+
+    pub(super) fn current(&self) -> &Key {
+        self.keys.last().expect("there is at least one key")
+    }
+
+    pub(super) fn all_keys(&self) -> impl Iterator<Item = &Key> {
+        self.keys.iter().rev().chain(&self.spare)
     }
 
     pub fn seal(
@@ -63,26 +148,15 @@ impl Master {
         partner: PartnerId,
         person: &Person,
     ) -> Result<Envelope, Rejection> {
-        let encrypt = |cipher: &LessSafeKey, nonce, mut bytes: Vec<u8>| {
-            let (nonce, event) = (
-                Nonce::assume_unique_for_key(nonce),
-                Aad::from(event_id.to_le_bytes()),
-            );
-            cipher
-                .seal_in_place_append_tag(nonce, event, &mut bytes)
-                .ok()?;
-            Some(bytes)
-        };
         let mut texts = person.to_bytes();
         let print = self.hash(event_id, "print", &texts);
         texts.resize(texts.len().next_multiple_of(PADDED_BYTES), 0);
         let sealed = || {
-            let (key, nonce) = (random::<32>().ok()?, random::<NONCE_LEN>().ok()?);
-            let wrapped = encrypt(&self.wrapping, nonce, key.to_vec())?;
+            let key = random::<32>().ok()?;
             Some(Envelope {
-                master: self.id,
-                key: [&nonce[..], &wrapped].concat(),
-                sealed: encrypt(&cipher(&key)?, ONLY_NONCE, texts)?,
+                master: self.id(),
+                key: self.wrap_key(event_id, key.to_vec())?,
+                sealed: encrypt(&cipher(&key)?, ONLY_NONCE, event_id, texts)?,
                 print,
                 tags: self.tags(event_id, partner, person),
             })
@@ -91,27 +165,46 @@ impl Master {
     }
 
     pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
-        if envelope.master != self.id {
-            return Err(Rejection::OtherMasterKey);
-        }
-        let decrypt = |cipher: &LessSafeKey, nonce, bytes: &[u8]| {
-            let (nonce, event) = (
-                Nonce::assume_unique_for_key(nonce),
-                Aad::from(event_id.to_le_bytes()),
-            );
-            Some(
-                cipher
-                    .open_in_place(nonce, event, &mut bytes.to_vec())
-                    .ok()?
-                    .to_vec(),
-            )
-        };
+        let key = self.unwrap_key(event_id, envelope)?;
         let opened = || {
-            let (nonce, wrapped) = envelope.key.split_first_chunk()?;
-            let key = decrypt(&self.wrapping, *nonce, wrapped)?;
-            Person::from_bytes(&decrypt(&cipher(&key)?, ONLY_NONCE, &envelope.sealed)?)
+            Person::from_bytes(&decrypt(
+                &cipher(&key)?,
+                ONLY_NONCE,
+                event_id,
+                &envelope.sealed,
+            )?)
         };
         opened().ok_or(Rejection::NotSealed)
+    }
+
+    /// Returns an envelope's own key, wrapped under the current master key.
+    #[doc(hidden)]
+    pub fn rewrap(&self, event_id: u64, envelope: &Envelope) -> Option<Vec<u8>> {
+        self.wrap_key(event_id, self.unwrap_key(event_id, envelope).ok()?)
+    }
+
+    fn wrap_key(&self, event_id: u64, key: Vec<u8>) -> Option<Vec<u8>> {
+        let nonce = random::<NONCE_LEN>().ok()?;
+        let mut wrapped = encrypt(&self.current().wrapping, nonce, event_id, key)?;
+        if self.key_id() != self.id() {
+            wrapped.extend(self.key_id().to_le_bytes());
+        }
+        Some([&nonce[..], &wrapped].concat())
+    }
+
+    fn unwrap_key(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
+        let key = self
+            .all_keys()
+            .find(|key| key.id == envelope.key_id() && envelope.master == self.id());
+        let key = key.ok_or(Rejection::OtherMasterKey)?;
+        let unwrapped = || {
+            let (nonce, wrapped) = envelope
+                .key
+                .get(..Envelope::WRAPPED_BYTES)?
+                .split_first_chunk()?;
+            decrypt(&key.wrapping, *nonce, event_id, wrapped)
+        };
+        unwrapped().ok_or(Rejection::NotSealed)
     }
 
     /// Returns the tag of a text, ignoring case and ASCII punctuation; 0 if nothing is left of it.
@@ -216,7 +309,7 @@ impl Master {
 impl fmt::Debug for Master {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Master")
-            .field("id", &self.id)
+            .field("id", &self.id())
             .finish_non_exhaustive()
     }
 }

@@ -1,41 +1,72 @@
 //! The file with the master key. It is read when personal data first needs it, so a node that keeps none needs no file.
+//!
+//! It may hold several keys, one on each line. The keyring says which one is current.
 
 use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, ensure};
 use domain::rejection::Rejection;
-use onsale_auth::secret::{random, read_key};
+use onsale_auth::secret::random;
+use prost::Message as _;
+use proto::log::v1::Keyring;
 
 use super::{Master, PrivacyConfig};
 
 const LOG_TARGET: &str = "onsale::privacy::master_file";
 
 const USUAL_NAME: &str = "master.key";
+/// The copy of the keyring in the data directory, for commands that cannot read the cluster map.
+const KEYRING_COPY: &str = "keyring";
 
 /// The default is that of a node without a master key.
 #[derive(Debug, Default)]
 pub struct MasterFile {
     path: PathBuf,
     may_make: bool,
-    known: OnceLock<Arc<Master>>,
+    keyring_copy: PathBuf,
+    known: Mutex<Known>,
+    /// A status check has found data under a retired key, or the wrong key.
+    #[doc(hidden)]
+    pub needs_attention: AtomicBool,
     /// The cluster's personal data was seen to be sealed under this key.
     pub(crate) is_agreed: AtomicBool,
+}
+
+#[derive(Debug, Default)]
+struct Known {
+    keyring: Option<Keyring>,
+    /// The last keys that worked. They stay in use even if they are removed from the file.
+    master: Option<Arc<Master>>,
+}
+
+impl Known {
+    fn revision(&self) -> u64 {
+        self.keyring.as_ref().map_or(0, |keyring| keyring.revision)
+    }
+
+    fn unlock(&mut self, file: &[[u8; 32]]) -> Option<Arc<Master>> {
+        let used = self.master.iter().flat_map(|master| master.all_keys());
+        let mut secrets = Vec::new();
+        for secret in used.map(|key| &key.secret).chain(file) {
+            if !secrets.contains(secret) {
+                secrets.push(*secret);
+            }
+        }
+        self.master = Some(Arc::new(Master::unlock(&secrets, self.keyring.as_ref())?));
+        self.master.clone()
+    }
 }
 
 impl MasterFile {
     /// `is_shared` says that no other machine has to have the same key. Only then a missing file is made.
     pub fn new(config: &PrivacyConfig, data_dir: &Path, is_shared: bool) -> anyhow::Result<Self> {
         let data_dir = data_dir.canonicalize()?;
-        let path = if config.is_named() {
-            config.master_key.clone()
-        } else {
-            data_dir.with_file_name(USUAL_NAME)
-        };
+        let path = MasterFile::locate(config, &data_dir);
         ensure!(
             !path
                 .canonicalize()
@@ -44,9 +75,38 @@ impl MasterFile {
         );
         Ok(MasterFile {
             path,
+            keyring_copy: data_dir.join(KEYRING_COPY),
             may_make: is_shared && !config.is_named(),
             ..MasterFile::default()
         })
+    }
+
+    /// Returns the file's path. The data directory need not exist.
+    #[doc(hidden)]
+    pub fn locate(config: &PrivacyConfig, data_dir: &Path) -> PathBuf {
+        if config.is_named() {
+            return config.master_key.clone();
+        }
+        let resolved = data_dir.canonicalize();
+        resolved
+            .as_deref()
+            .unwrap_or(data_dir)
+            .with_file_name(USUAL_NAME)
+    }
+
+    /// Reads the keys of a file, in their order. There is at least one.
+    #[doc(hidden)]
+    pub fn read_keys(path: &Path) -> anyhow::Result<Vec<[u8; 32]>> {
+        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX)?;
+        let text = plan::encoding::utf8(&bytes);
+        let lines = text
+            .split(u8::is_ascii_whitespace)
+            .filter(|line| !line.is_empty());
+        let keys: Option<Vec<[u8; 32]>> = lines
+            .map(|line| hex::FromHex::from_hex(line).ok())
+            .collect();
+        keys.filter(|keys| !keys.is_empty())
+            .context("the file must contain 64 hexadecimal digits on each line")
     }
 
     /// Returns the key, or logs why there is none.
@@ -56,19 +116,82 @@ impl MasterFile {
 
     /// Works like `open`, but first makes the file if that is allowed.
     pub(crate) fn open_or_make(&self) -> Result<Arc<Master>, Rejection> {
-        if self.may_make && self.known.get().is_none() && !self.path.exists() {
+        let is_first = matches!(
+            *self.known(),
+            Known {
+                keyring: None,
+                master: None
+            }
+        );
+        if self.may_make && is_first && !self.path.exists() {
             self.make().map_err(|why| self.refuse(&why))?;
         }
         self.open()
     }
 
     pub(crate) fn read(&self) -> anyhow::Result<Arc<Master>> {
-        if let Some(known) = self.known.get() {
-            return Ok(Arc::clone(known));
+        let mut known = self.known();
+        if let Some(master) = &known.master
+            && master.keyring.revision == known.revision()
+        {
+            return Ok(Arc::clone(master));
         }
-        let secret = read_key(&self.path)?;
-        let master = self.known.get_or_init(|| Arc::new(Master::new(&secret)));
-        Ok(Arc::clone(master))
+        let file = MasterFile::read_keys(&self.path);
+        if let Some(master) = known.unlock(file.as_deref().unwrap_or_default()) {
+            return Ok(master);
+        }
+        file?;
+        let needed = known.keyring.as_ref().and_then(|it| it.key_ids.last());
+        anyhow::bail!(
+            "the file lacks the cluster's current key, {:016x}",
+            needed.unwrap_or(&0)
+        )
+    }
+
+    /// Reads the file again. Returns the IDs in it, and the keys that the node uses or would use.
+    pub(crate) fn reload(&self) -> (anyhow::Result<Vec<u64>>, Option<Arc<Master>>) {
+        let file = MasterFile::read_keys(&self.path);
+        let mut known = self.known();
+        let is_unused = known.master.is_none();
+        let master = known.unlock(file.as_deref().unwrap_or_default());
+        // The operator may still replace a key that nothing has used.
+        if is_unused {
+            known.master = None;
+        }
+        let ids = file.map(|file| file.iter().map(|it| Master::new(it).id()).collect());
+        (ids, master)
+    }
+
+    /// Uses a keyring from now on, unless a later one is known.
+    pub(crate) fn follow(&self, keyring: &Keyring) {
+        let mut known = self.known();
+        if keyring.revision > known.revision() {
+            known.keyring = Some(keyring.clone());
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn write_keyring_copy(&self) -> io::Result<()> {
+        let known = self.known();
+        let Some(keyring) = &known.keyring else {
+            return Ok(());
+        };
+        let draft = self.keyring_copy.with_extension("new");
+        fs::write(&draft, keyring.encode_to_vec())?;
+        fs::rename(draft, &self.keyring_copy)
+    }
+
+    /// Works like `open` outside a running node.
+    #[doc(hidden)]
+    pub fn open_offline(&self) -> anyhow::Result<Arc<Master>> {
+        if self.keyring_copy.try_exists()? {
+            self.follow(&Keyring::decode(&fs::read(&self.keyring_copy)?[..])?);
+        }
+        self.read()
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Nodes of one machine may do this at once: a link gives the name to one whole file only.

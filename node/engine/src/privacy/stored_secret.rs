@@ -1,34 +1,64 @@
 //! Encrypts a password that the cluster map keeps, with a key derived from the master key and a random salt.
 
+use bytes::Bytes;
 use onsale_auth::secret::random;
+use proto::log::v1::ReplaceSecret;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-use super::Master;
+use super::master::{Key, Master, derive};
 
 const SALT_BYTES: usize = 32;
 
 impl Master {
     /// Encrypts a secret. It can be decrypted only with the same `context`.
     pub fn encrypt_secret(&self, context: &str, secret: &str) -> Option<Vec<u8>> {
-        let (salt, mut bytes) = (random::<SALT_BYTES>().ok()?, secret.as_bytes().to_vec());
+        self.current().encrypt(context, secret.into())
+    }
+
+    pub fn decrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<String> {
+        String::from_utf8(
+            self.all_keys()
+                .find_map(|key| key.decrypt(context, encrypted))?,
+        )
+        .ok()
+    }
+
+    /// Returns the change that moves a secret to the current key, if a retired key opens it.
+    #[doc(hidden)]
+    pub fn reencrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<ReplaceSecret> {
+        let (_, retired) = self.keys.split_last()?;
+        let secret = retired
+            .iter()
+            .find_map(|key| key.decrypt(context, encrypted))?;
+        Some(ReplaceSecret {
+            old_salt: Bytes::copy_from_slice(&encrypted[..SALT_BYTES]),
+            encrypted: self.current().encrypt(context, secret)?.into(),
+        })
+    }
+}
+
+impl Key {
+    pub fn encrypt(&self, context: &str, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
+        let salt = random::<SALT_BYTES>().ok()?;
         let (key, nonce) = self.secret_key(&salt)?;
         key.seal_in_place_append_tag(nonce, Aad::from(context), &mut bytes)
             .ok()?;
         Some([&salt[..], &bytes[..]].concat())
     }
 
-    pub fn decrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<String> {
+    pub fn decrypt(&self, context: &str, encrypted: &[u8]) -> Option<Vec<u8>> {
         let (salt, bytes) = encrypted.split_first_chunk::<SALT_BYTES>()?;
         let ((key, nonce), mut bytes) = (self.secret_key(salt)?, bytes.to_vec());
         let secret = key
             .open_in_place(nonce, Aad::from(context), &mut bytes)
             .ok()?;
-        String::from_utf8(secret.to_vec()).ok()
+        Some(secret.to_vec())
     }
 
     /// Each key encrypts one message, so its nonce can be fixed.
     fn secret_key(&self, salt: &[u8]) -> Option<(LessSafeKey, Nonce)> {
-        let key = UnboundKey::new(&AES_256_GCM, &self.derive("stored secret", salt)).ok()?;
+        let key =
+            UnboundKey::new(&AES_256_GCM, &derive(&self.deriving, "stored secret", salt)).ok()?;
         Some((
             LessSafeKey::new(key),
             Nonce::assume_unique_for_key([0; NONCE_LEN]),

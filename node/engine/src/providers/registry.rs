@@ -38,6 +38,7 @@ pub struct Providers {
 struct Opened {
     account: Arc<PutPaymentAccount>,
     platform: Option<Arc<PutPaymentAccount>>,
+    link_revocations: u32,
     /// `None` if it could not be opened.
     provider: Option<Arc<Provider>>,
     at: Instant,
@@ -281,10 +282,12 @@ impl Providers {
             return self.find(name).filter(|_| !name.is_empty()).cloned();
         };
         let platform = map.payment_accounts.get(&account.platform).cloned();
+        let link_revocations = map.keyring.as_ref().map_or(0, |it| it.link_revocations);
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = opened
             .get(&account.name)
             .filter(|it| it.account == *account && it.platform == platform)
+            .filter(|it| it.link_revocations == link_revocations)
             .filter(|it| it.provider.is_some() || it.at.elapsed() < RETRY_AFTER)
         {
             return known.provider.clone();
@@ -304,6 +307,7 @@ impl Providers {
             Opened {
                 account: Arc::clone(account),
                 platform,
+                link_revocations,
                 provider: provider.clone(),
                 at: Instant::now(),
             },

@@ -70,7 +70,7 @@ pub fn addresses(account: &PutPaymentAccount) -> Settings {
 }
 
 /// Secrets cannot be decrypted for another owner or address, so they are never sent elsewhere.
-fn context(account: &PutPaymentAccount) -> String {
+pub(crate) fn context(account: &PutPaymentAccount) -> String {
     json!([
         "payment account",
         account.name,
@@ -175,7 +175,7 @@ pub(super) fn config(
     Ok(ProviderConfig {
         name: account.name.clone(),
         page: account.public_url.clone(),
-        secret: hex::encode(master.derive("payment link", owner.as_bytes())),
+        secret: hex::encode(master.derive_revocable("payment link", owner.as_bytes())),
         requests_per_s: account.requests_per_s.or(source.requests_per_s),
         account: Some(settings),
         stored: Some(StoredParts {

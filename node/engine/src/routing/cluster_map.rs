@@ -21,11 +21,13 @@ use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterFile;
 use crate::recommend::AlsoBought;
+use crate::shops::Shops;
 
 /// Made before the cluster starts, because the cluster's peer listener already serves from it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
     master: Arc<MasterFile>,
+    shops: Shops,
     cluster: OnceLock<Cluster>,
     clock: OnceLock<Arc<NodeClock>>,
     /// Weak, so that the router does not keep the index open.
@@ -46,6 +48,7 @@ impl ClusterRouter {
         ClusterRouter {
             sales,
             master: Arc::default(),
+            shops: Shops::default(),
             cluster: OnceLock::new(),
             clock: OnceLock::new(),
             also_bought: OnceLock::new(),
@@ -183,7 +186,16 @@ impl Router for ClusterRouter {
     }
 
     fn master_file(&self) -> Arc<MasterFile> {
+        if let Some(map) = self.map()
+            && let Some(keyring) = &map.keyring
+        {
+            self.master.follow(keyring);
+        }
         Arc::clone(&self.master)
+    }
+
+    fn shops(&self) -> Option<&Shops> {
+        Some(&self.shops)
     }
 
     fn also_bought(&self) -> Option<Arc<AlsoBought>> {

@@ -76,7 +76,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .unwrap_or_default();
     if args.print_secret {
         let file = MasterFile::new(&config.privacy, &config.node.data_dir, false).ok();
-        let master = file.and_then(|file| file.open().ok()).context(
+        let master = file.and_then(|file| file.open_offline().ok()).context(
             "cannot read the master key. Run this command where the node runs, with its --config, after opening its shop once",
         )?;
         println!("{}", onsale_admin::shop::secret(&master));
@@ -144,7 +144,9 @@ async fn serve(
     }
     try_nodes(args, &settings).await?;
     shop::limit_connections(&mut settings);
+    let is_public_url = !settings.public_url.is_empty();
     shop::announce(&mut settings, "http", address);
+    shop::email_links::keep_announcing(&settings, is_public_url)?;
     let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
     server
         .serve(listener, None, async move { signals.next().await }.boxed())

@@ -117,7 +117,7 @@ fn take_port(config: &ShopConfig) -> anyhow::Result<Option<(TcpListener, String)
 impl Node {
     async fn run(
         self,
-        mut settings: onsale_shop::Config,
+        settings: onsale_shop::Config,
         mut listener: TcpListener,
         is_lazy: bool,
     ) -> anyhow::Result<()> {
@@ -127,8 +127,39 @@ impl Node {
             idle.readable().await?.retain_ready();
             listener = idle.into_inner();
         }
-        let listener = tokio::net::TcpListener::from_std(listener)?;
         let starting = Starting::new(&self.registry).map_err(anyhow::Error::msg)?;
+        loop {
+            let copy = tokio::net::TcpListener::from_std(listener.try_clone()?)?;
+            let mut serving = self.serve(settings.clone(), copy, starting.clone()).boxed();
+            let mut leaving = self.leaving.clone();
+            tokio::select! {
+                biased;
+                () = leaving.wait_for(|is_leaving| *is_leaving).map(drop) => {
+                    // A proxy must find the port closed while the last requests finish.
+                    drop(listener);
+                    return serving.await;
+                }
+                served = &mut serving => served?,
+            }
+        }
+    }
+
+    /// Serves until the node leaves, or links are revoked, which changes the derived key and secret.
+    async fn serve(
+        &self,
+        mut settings: onsale_shop::Config,
+        listener: tokio::net::TcpListener,
+        starting: Starting,
+    ) -> anyhow::Result<()> {
+        let (cluster, mut versions) = (self.cluster.clone(), self.cluster.map_version());
+        let revocations = move || {
+            cluster
+                .map()
+                .keyring
+                .as_ref()
+                .map_or(0, |it| it.link_revocations)
+        };
+        let before = revocations();
         let mut attempts = 0;
         while let Err(error) = self.add_credentials(&mut settings).await {
             attempts += 1;
@@ -146,7 +177,14 @@ impl Node {
         super::limit_connections(&mut settings);
         let server = Server::start(settings, starting).map_err(anyhow::Error::msg)?;
         let mut leaving = self.leaving.clone();
-        let stop = async move { _ = leaving.wait_for(|is_leaving| *is_leaving).await };
+        let stop = async move {
+            while revocations() == before {
+                tokio::select! {
+                    Ok(()) = versions.changed() => {}
+                    () = leaving.wait_for(|is_leaving| *is_leaving).map(drop) => break,
+                }
+            }
+        };
         server.serve(listener, self.handshake(), stop.boxed()).await;
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 mod erasure;
 mod reach;
+mod rotation;
 mod traces;
 
 use std::path::PathBuf;

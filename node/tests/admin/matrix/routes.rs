@@ -394,6 +394,14 @@ impl Route {
             (_, "/orders/{order_id}/tickets/{place}/medium") => {
                 json!({ "medium": format!("band{}", fresh()) })
             }
+            (_, "/v1/master-key/rotate") => {
+                // This creates the first key if there is none.
+                house.done("POST", "/v1/master-key/revoke-links", "");
+                let file = house.local.folder().join("master.key");
+                let keys = std::fs::read_to_string(&file).unwrap();
+                std::fs::write(file, format!("{keys}{:064}\n", keys.len())).unwrap();
+                json!({ "key_id": house.done("GET", "/v1/master-key", "")["nodes"][0]["new_key_id"] })
+            }
             (_, "/privacy") => json!({ "contact": { "keep_days": 30 } }),
             (_, "/v1/subjects/search" | "/v1/subjects/export" | "/v1/subjects/erase") => {
                 json!({ "phone": "1" })

@@ -248,6 +248,14 @@ impl Row for Rpc {
                 sending(house, label, pb::ExportSubjectRequest { person })
             }
             "get_order_details" => of_event!(GetOrderDetailsRequest, order_id: order()),
+            "announce_shop" => {
+                let request = pb::AnnounceShopRequest {
+                    url: "https://shop.example".into(),
+                    is_public_url: false,
+                    secrets: vec![id()],
+                };
+                sending(house, label, request)
+            }
             "send_link" => {
                 of_event!(SendLinkRequest, idempotency_key: id(), mail: format!("{event_id}@example.org"), url: "https://shop.example".into(), valid_minutes: 15)
             }

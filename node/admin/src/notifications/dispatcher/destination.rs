@@ -10,6 +10,7 @@ use domain::ids::PartnerId;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
 use onsale_engine::privacy::Decryptor;
+use onsale_engine::routing::ClusterRouter;
 use post::{Adapter, Carries, DestinationConfig, Letter, Undelivered};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -17,6 +18,7 @@ use tokio::time::{Instant, sleep_until};
 use super::metrics::DeliveryMetrics;
 use super::priority;
 use super::queue::{Outcome, Turn};
+use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, Letterhead};
 
 const LOG_TARGET: &str = "onsale::office::courier";
@@ -49,6 +51,8 @@ pub struct Source {
     pub trials: u32,
     pub partner: Option<PartnerId>,
     pub decryptor: Decryptor,
+    pub router: Arc<ClusterRouter>,
+    pub own_shop: Option<OwnShop>,
     pub rendering: Rendering,
     /// Made by the first sending thread that needs it.
     pub head: LazyLock<anyhow::Result<Letterhead>, MakeLetterhead>,
@@ -146,6 +150,7 @@ impl Destination {
         let head = source.head.as_ref().map_err(unavailable)?;
         let opened = draft.open(&source.decryptor);
         opened.map_err(|why| unavailable(onsale_api::rejection::sentence(why)))?;
+        draft.renew_link(source.own_shop.as_ref(), &source.router, head.event_id);
         let write = || draft.write(head, &self.config, previous);
         // Emails without an order, such as "your turn", are cheap and urgent.
         let message = if renderer.is_some() && niceness == priority::IDLE && draft.order().is_some()

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use onsale_auth::breaker::{Breakers, Kind};
+use onsale_engine::master_key::mail_context;
 use onsale_engine::routing::Router as _;
 use post::{Adapter, MailServer, Security};
 use proto::log::v1::{MailSecurity, PutMailServer};
@@ -17,19 +18,6 @@ const NOT_SET_UP: &str = "no mail server is set up. Add one under Settings in th
 
 /// By organiser.
 pub(super) type Opened = Mutex<BTreeMap<String, (PutMailServer, Arc<Destination>)>>;
-
-/// Names the account to which a password belongs. It cannot be decrypted for another, so it is never sent elsewhere.
-pub(crate) fn account(server: &PutMailServer) -> String {
-    let PutMailServer {
-        organiser,
-        host,
-        port,
-        security,
-        username,
-        ..
-    } = server;
-    format!("smtp\n{organiser}\n{host}\n{port}\n{security}\n{username}")
-}
 
 impl Dispatcher {
     /// Returns the organiser's own server, or the shared one unless the configuration has one just for this organiser.
@@ -148,6 +136,6 @@ impl Dispatcher {
             return Some(String::new());
         }
         let master = self.place.upgrade()?.master_file().open().ok()?;
-        master.decrypt_secret(&account(server), &server.encrypted_password)
+        master.decrypt_secret(&mail_context(server), &server.encrypted_password)
     }
 }

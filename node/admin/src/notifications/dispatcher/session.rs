@@ -169,6 +169,8 @@ impl<'a> Session<'a> {
             trials: self.trials,
             partner,
             decryptor,
+            router: place,
+            own_shop: self.dispatcher.own_shop.clone(),
             rendering: self.dispatcher.rendering.clone(),
             head: LazyLock::new(head),
         })))

@@ -1,0 +1,263 @@
+//! Rotates the master key, and revokes the links that were derived from it.
+//!
+//! One change of the map decides a rotation. Leaders then rewrap whatever they find under a retired key, so a crash, a
+//! move or a restore needs no record of progress.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use actors::SaleHandle;
+use cluster::map::MapRejection;
+use cluster::node::MapFailure;
+use cluster::types::ROOT_GROUP;
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use futures::future::join_all;
+use onsale_api::master_key::{MasterKey, NodeKey, RotateMasterKey, key_name};
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
+use onsale_engine::privacy::Master;
+use onsale_engine::routing::Router as _;
+use prometheus::{IntGauge, Registry};
+use proto::cluster::v1::GetKeyStatusResponse;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{PutKey, PutKeyring};
+use tokio::time::{Instant, sleep};
+
+use crate::refusals::map_failed;
+use crate::{Admin, shop};
+
+const LOG_TARGET: &str = "onsale::privacy::rotation";
+
+/// The envelopes of one command, which then has about 18 kB.
+const BATCH: u32 = 200;
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
+const IDLE_PAUSE: Duration = Duration::from_secs(60);
+
+fn conflict(why: impl ToString) -> Refusal {
+    Problem::new(Reason::Conflict, why.to_string()).into()
+}
+
+/// `key_ids` are the cluster's keys, the current one last.
+fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64]) -> NodeKey {
+    let state = match &status {
+        None => "unreachable",
+        Some(it) if !it.is_ready => "not_ready",
+        Some(it) if it.key_id == 0 && it.file_key_ids.is_empty() => "no_key",
+        Some(it) if it.is_mismatched || key_ids.last() != Some(&it.key_id) => "wrong_key",
+        Some(it) if !it.file_key_ids.contains(&it.key_id) => "not_in_file",
+        Some(_) => "ok",
+    };
+    let status = status.unwrap_or_default();
+    let new_key = status
+        .file_key_ids
+        .into_iter()
+        .rfind(|id| !key_ids.contains(id));
+    NodeKey {
+        node_id,
+        state: state.into(),
+        new_key_id: new_key.map(key_name),
+        remaining: status.remaining,
+        unread_events: status.unread_event_ids,
+        file_error: Some(status.file_error).filter(|why| !why.is_empty()),
+    }
+}
+
+#[doc(hidden)]
+impl Admin {
+    pub async fn master_key(&self) -> MasterKey {
+        let (map, router) = (self.parts.cluster.map(), &*self.parts.place);
+        let mut asked = Vec::new();
+        for &node in map.nodes.keys() {
+            asked.push(status_of(router, node));
+        }
+        let answers = join_all(asked).await;
+        let mut keyring = map.keyring.clone().unwrap_or_default();
+        if keyring.key_ids.is_empty() {
+            let matching = answers
+                .iter()
+                .flatten()
+                .find(|it| it.key_id != 0 && !it.is_mismatched);
+            keyring.key_ids.extend(matching.map(|it| it.key_id));
+        }
+        let nodes = map.nodes.keys().zip(answers);
+        let nodes =
+            Vec::from_iter(nodes.map(|(id, status)| describe(*id, status, &keyring.key_ids)));
+        MasterKey {
+            key_id: keyring.key_ids.pop().map(key_name),
+            retired_key_ids: keyring.key_ids.into_iter().map(key_name).collect(),
+            is_finished: nodes
+                .iter()
+                .all(|it| it.state == "ok" && it.remaining == 0 && it.unread_events.is_empty()),
+            link_revocations: keyring.link_revocations,
+            nodes,
+        }
+    }
+
+    pub async fn rotate_master_key(&self, request: RotateMasterKey) -> Answer<MasterKey> {
+        self.require_feature(Feature::KeyRotation)?;
+        let key_id = u64::from_str_radix(&request.key_id, 16).map_err(|_| {
+            Problem::bad_request("key_id: must be the 16-digit ID of a key, not the key itself")
+        })?;
+        let (name, before) = (key_name(key_id), self.master_key().await);
+        if before.key_id.as_ref() == Some(&name) {
+            return Ok(before);
+        }
+        if before.retired_key_ids.contains(&name) {
+            return Err(conflict(format!(
+                "the key {name} is retired and cannot be used again. Generate a new one"
+            )));
+        }
+        for node in &before.nodes {
+            let fault = match node.state.as_str() {
+                "unreachable" | "not_ready" => "is not ready. Start it or remove it, and try again",
+                "wrong_key" | "no_key" => "lacks the current key. See `onsale ctl master-key show`",
+                _ if node.new_key_id.as_ref() != Some(&name) => {
+                    "lacks that key. Add it as the last line of the node's master key file"
+                }
+                _ => continue,
+            };
+            return Err(conflict(format!(
+                "cannot rotate to the key {name}: node {} {fault}",
+                node.node_id
+            )));
+        }
+        let rotated = self.shop_master().await.map_err(conflict)?.rotated(key_id);
+        let rotated = rotated.ok_or_else(|| conflict("the keys have just changed. Try again"))?;
+        self.put_keyring(&rotated, None).await
+    }
+
+    pub async fn revoke_links(&self) -> Answer<MasterKey> {
+        self.require_feature(Feature::KeyRotation)?;
+        let master = self.shop_master().await.map_err(conflict)?;
+        // The first keyring decides for good which key is the cluster's.
+        if self.master_key().await.key_id != Some(key_name(master.key_id())) {
+            return Err(conflict(
+                "this node lacks the current key. See `onsale ctl master-key show`",
+            ));
+        }
+        let failed = || Problem::new(Reason::Internal, "cannot generate a random key");
+        let revoked = master.with_links_revoked().ok_or_else(failed)?;
+        let shop_key = shop::new_key(&revoked).map_err(|_| failed())?;
+        self.put_keyring(&revoked, Some(shop_key)).await
+    }
+
+    async fn put_keyring(&self, master: &Master, shop_key: Option<PutKey>) -> Answer<MasterKey> {
+        let keyring = Some(master.keyring().clone());
+        let change = Change::PutKeyring(PutKeyring { keyring, shop_key });
+        self.parts
+            .cluster
+            .change_map(change)
+            .await
+            .map_err(|failure| match failure {
+                MapFailure::Rejected(MapRejection::KeyExists) => {
+                    conflict("somebody else has just changed the keys. Try again")
+                }
+                failure => map_failed(failure),
+            })?;
+        self.copy_keyring();
+        Ok(self.master_key().await)
+    }
+
+    fn copy_keyring(&self) {
+        if let Err(error) = self.parts.place.master_file().write_keyring_copy() {
+            tracing::warn!(target: LOG_TARGET, %error, "cannot write the keyring to the data directory. Run `onsale shop --print-secret` on another node");
+        }
+    }
+
+    /// Starts the task that compares this node's key with its data, and finishes rotations.
+    pub fn watch_master_key(self: Arc<Self>, registry: &Registry) -> prometheus::Result<()> {
+        let mismatch = IntGauge::new(
+            "onsale_master_key_mismatch",
+            "1 if the node has encrypted data, and its master key is missing or does not open it.",
+        )?;
+        registry.register(Box::new(mismatch.clone()))?;
+        tokio::spawn(self.watch_keys(mismatch));
+        Ok(())
+    }
+
+    async fn watch_keys(self: Arc<Self>, mismatch: IntGauge) {
+        let (mut keyring, mut due) = (None, Instant::now());
+        loop {
+            sleep(BUSY_PAUSE).await;
+            let (map, file) = (self.parts.cluster.map(), self.parts.place.master_file());
+            if map.keyring != keyring {
+                (keyring, due) = (map.keyring.clone(), Instant::now());
+                self.copy_keyring();
+            }
+            let is_due = file.needs_attention.load(Ordering::Relaxed) || due <= Instant::now();
+            if !is_due || !self.parts.cluster.ready() {
+                continue;
+            }
+            file.needs_attention.store(false, Ordering::Relaxed);
+            due = Instant::now() + IDLE_PAUSE;
+            let found = status(&*self.parts.place).await;
+            mismatch.set(found.is_mismatched.into());
+            if found.remaining > 0
+                && found.key_id != 0
+                && keyring.is_some()
+                && let Ok(master) = file.open()
+            {
+                self.rewrap(&master).await;
+            }
+        }
+    }
+
+    async fn rewrap(&self, master: &Master) {
+        let (cluster, map) = (&self.parts.cluster, self.parts.cluster.map());
+        let leads = |group| cluster.leader(group) == Some(cluster.node_id());
+        if leads(ROOT_GROUP) {
+            for (context, secret) in stored_secrets(&map) {
+                if let Some(replace) = master.reencrypt_secret(&context, secret)
+                    && let Err(error) = cluster.change_map(Change::ReplaceSecret(replace)).await
+                {
+                    tracing::warn!(target: LOG_TARGET, %error, "cannot move a secret to the new master key yet");
+                }
+            }
+        }
+        for sale in self.parts.place.sales.all() {
+            if leads(sale.group())
+                && matches!(envelope_keys(&sale, master.key_id()).await, Some((Some(first), 1..)) if first == master.id())
+                && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
+            {
+                let (event_id, why) = (sale.id().0, problem.detail);
+                tracing::warn!(target: LOG_TARGET, event_id, why, "cannot move an event to the new master key yet");
+            }
+        }
+    }
+
+    async fn rewrap_event(&self, replica: &SaleHandle, master: &Master) -> Answer<()> {
+        let event_id = replica.id().0;
+        let end = self.look(replica, |sale, _| sale.vault().taken()).await?;
+        for from in (0..end).step_by(BATCH as usize) {
+            let read = self.look(replica, move |sale, _| {
+                let envelope =
+                    |number| Some((number, Arc::clone(&sale.vault().get(number)?.envelope)));
+                Vec::from_iter((from..from + BATCH).filter_map(envelope))
+            });
+            let mut keys = Vec::new();
+            for (number, envelope) in read.await? {
+                // A key that is not in the keyring belongs to a later rotation, which this must not undo.
+                let id = envelope.key_id();
+                if id != master.key_id()
+                    && master.keyring().key_ids.contains(&id)
+                    && let Some(key) = master.rewrap(event_id, &envelope)
+                {
+                    keys.push(((number, envelope.fingerprint()), key));
+                }
+            }
+            if !keys.is_empty() {
+                self.serve(
+                    event_id,
+                    IdempotencyKey(0),
+                    Service::RewrapEnvelopes { keys },
+                )
+                .await?;
+            }
+        }
+        Ok(())
+    }
+}

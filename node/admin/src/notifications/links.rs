@@ -1,0 +1,121 @@
+//! Chooses the URL and the secrets with which a message's link to the shop is made.
+//!
+//! A contact stores the link that was valid at the purchase. The shop may have another secret or URL by now.
+
+use cluster::map::Map;
+use domain::ids::PartnerId;
+use onsale_engine::routing::{ClusterRouter, Router as _};
+use proto::cluster::v1::RelayShopRequest as Announced;
+
+use crate::shop;
+
+/// The shop in this node's configuration.
+#[derive(Clone)]
+pub struct OwnShop {
+    /// `shop.public_url`, which may be empty.
+    pub url: String,
+    pub api_key: String,
+    pub secrets: Vec<Vec<u8>>,
+    pub is_enabled: bool,
+    pub renew: Renew,
+}
+
+/// Returns the present form of a stored path, given the shop's secrets. Without a target, a token that none of them
+/// opens is not replaced.
+type Renew = fn(&str, &[Vec<u8>], Option<LinkTarget>) -> Option<String>;
+
+/// What the recipient of a message may see.
+#[derive(Clone, Copy, Default)]
+pub struct LinkTarget {
+    pub event_id: u64,
+    pub order_id: Option<[u8; 16]>,
+    pub email_changes: u32,
+    /// The ticket, counted from 1, if the message goes to the recipient of a gift instead of the buyer.
+    pub gift_place: Option<u32>,
+}
+
+impl OwnShop {
+    /// Returns `None` if the stored URL stays as it is.
+    pub(super) fn link(
+        &self,
+        router: &ClusterRouter,
+        stored: &str,
+        partner: PartnerId,
+        target: LinkTarget,
+    ) -> Option<String> {
+        let map = router.map()?;
+        let (origin, path) = stored.split_at(stored.match_indices('/').nth(2)?.0);
+        let announced = router
+            .shops()?
+            .of(partner, &map.sales.get(&target.event_id)?.organiser);
+        let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
+        let origin = present_origin(origin, own_url, &announced);
+        let path = if let Some((instance, _)) = announced.iter().find(|(it, _)| it.url == origin) {
+            let secrets = Vec::from_iter(instance.secrets.iter().map(|secret| secret.to_vec()));
+            (self.renew)(path, &secrets, Some(target))
+        } else if own_url.is_none() {
+            None
+        } else if self.secrets.is_empty() {
+            // Otherwise an unknown token may be from a separate instance that has not announced its secret yet.
+            let master = router.master_file().open().ok()?;
+            let is_revoked = self.is_enabled && master.keyring().link_revocations > 0;
+            (self.renew)(
+                path,
+                &[shop::secret(&master).into()],
+                is_revoked.then_some(target),
+            )
+        } else {
+            (self.renew)(path, &self.secrets, Some(target))
+        };
+        Some(format!("{origin}{}", path?))
+    }
+
+    fn partner(&self, map: &Map) -> Option<u32> {
+        match onsale_auth::key::parse(&self.api_key) {
+            Some(key) => Some(map.keys.get(key.key_id)?.partner),
+            None => Some(shop::ID.into()),
+        }
+    }
+}
+
+/// Keeps the stored origin while a shop serves it, or if the operator has chosen no other.
+fn present_origin<'a>(
+    stored: &'a str,
+    own: Option<&'a str>,
+    announced: &'a [(Announced, bool)],
+) -> &'a str {
+    let mut running = announced.iter().filter(|(_, is_running)| *is_running);
+    if own == Some(stored) || running.clone().any(|(it, _)| it.url == stored) {
+        return stored;
+    }
+    let public = running
+        .find(|(it, _)| it.is_public_url)
+        .map(|(it, _)| it.url.as_str());
+    own.filter(|url| !url.is_empty())
+        .or(public)
+        .unwrap_or(stored)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn link_moves_only_from_an_abandoned_origin_to_a_chosen_one() {
+        let shop = |url: &str, is_public_url| Announced {
+            url: url.into(),
+            is_public_url,
+            ..Announced::default()
+        };
+        let shops = [
+            (shop("test", false), true),
+            (shop("old", true), false),
+            (shop("new", true), true),
+        ];
+        assert_eq!(present_origin("old", Some(""), &shops), "new");
+        assert_eq!(present_origin("old", Some("own"), &[]), "own");
+        assert_eq!(present_origin("old", None, &shops[..2]), "old");
+        assert_eq!(present_origin("test", Some("own"), &shops), "test");
+        assert_eq!(present_origin("own", Some("own"), &shops), "own");
+    }
+}

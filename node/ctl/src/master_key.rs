@@ -1,0 +1,77 @@
+//! `onsale ctl master-key`: shows and rotates the master key, and revokes the links that were derived from it.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{bail, ensure};
+use clap::Subcommand;
+use onsale_api::master_key::{MasterKey, RotateMasterKey};
+use serde_json::json;
+
+use super::Shown;
+use crate::client::Client;
+use crate::reports::report;
+
+const PATH: &str = "/v1/master-key";
+const STALLED_AFTER: Duration = Duration::from_secs(120);
+
+#[derive(Subcommand, Debug)]
+pub enum Verb {
+    /// Show whether each node has the key, and the progress of a rotation.
+    Show,
+    /// Switch to the key on the last line of every node's key file, and wait until the old key opens nothing.
+    Rotate,
+    /// End all links, baskets and sign-ins of the shop, and open payment links. Use it after a leak.
+    RevokeLinks,
+}
+
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
+    let (key, advice) = match verb {
+        Verb::Show => (client.get(PATH)?, ""),
+        Verb::Rotate => (
+            rotate(client)?,
+            "\nRemove the old key from the nodes' files, and keep it with the older backups.\n\
+             If it has leaked, also run `onsale ctl master-key revoke-links`.",
+        ),
+        Verb::RevokeLinks => (
+            client.post(&format!("{PATH}/revoke-links"), &json!({}))?,
+            "\nA shop with shop.secrets or ONSALE_SHOP_SECRETS keeps its links until you replace those secrets.",
+        ),
+    };
+    let mut shown = report(
+        serde_json::to_value(key)?,
+        "key_id retired_key_ids is_finished link_revocations",
+        &[(
+            "nodes",
+            "node_id state new_key_id remaining unread_events file_error",
+        )],
+    );
+    shown.table += advice;
+    Ok(shown)
+}
+
+fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
+    let mut key: MasterKey = client.get(PATH)?;
+    let remaining = |key: &MasterKey| key.nodes.iter().map(|node| node.remaining).sum::<u64>();
+    if let Some(key_id) = key.nodes.iter().find_map(|node| node.new_key_id.clone()) {
+        key = client.post(&format!("{PATH}/rotate"), &RotateMasterKey { key_id })?;
+    } else if key.retired_key_ids.is_empty() || remaining(&key) == 0 {
+        bail!(
+            "no node has a new key. Generate one with `openssl rand -hex 32`, add it as the last line of every \
+             node's master key file, and check with `onsale ctl master-key show`"
+        );
+    }
+    let (mut before, mut changed_at) = (remaining(&key), Instant::now());
+    while !key.is_finished {
+        ensure!(
+            changed_at.elapsed() < STALLED_AFTER,
+            "the new key is in use, but the rotation has stalled. It continues once the nodes or events that \
+             `onsale ctl master-key show` names are back"
+        );
+        std::thread::sleep(Duration::from_millis(500));
+        key = client.get(PATH)?;
+        if remaining(&key) != before {
+            (before, changed_at) = (remaining(&key), Instant::now());
+        }
+    }
+    Ok(key)
+}

@@ -1,0 +1,168 @@
+//! Finds what is encrypted under the master key, and reports whether each node's key opens it.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use actors::SaleHandle;
+use cluster::map::Map;
+use cluster::types::NodeId;
+use domain::Sale;
+use domain::ids::SaleId;
+use proto::cluster::v1::vault_service_client::VaultServiceClient;
+use proto::cluster::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
+use proto::log::v1::{PutIdentityProvider, PutMailServer};
+
+use crate::archive::ArchiveNote;
+use crate::providers::stored;
+use crate::routing::Router;
+
+const PEER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Names the account to which a password belongs. It cannot be decrypted for another, so it is never sent elsewhere.
+pub fn mail_context(server: &PutMailServer) -> String {
+    let PutMailServer {
+        organiser,
+        host,
+        port,
+        security,
+        username,
+        ..
+    } = server;
+    format!("smtp\n{organiser}\n{host}\n{port}\n{security}\n{username}")
+}
+
+pub fn sign_on_context(provider: &PutIdentityProvider) -> String {
+    format!(
+        "identity provider {}\n{}",
+        provider.issuer, provider.organiser
+    )
+}
+
+/// Returns every encrypted secret in the map, after its context.
+pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
+    let payment = map
+        .payment_accounts
+        .values()
+        .map(|it| (stored::context(it), &it.encrypted_secrets[..]));
+    let mail = map
+        .mail_servers
+        .values()
+        .map(|it| (mail_context(it), &it.encrypted_password[..]));
+    let sign_on = map
+        .identity_providers
+        .values()
+        .map(|it| (sign_on_context(it), &it.sealed_secret[..]));
+    let all = payment.chain(mail).chain(sign_on);
+    all.filter(|(_, secret)| !secret.is_empty()).collect()
+}
+
+/// Returns the first key of an event's envelopes, and how many are not under `key_id`. It loads no archived event.
+pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<u64>, u64)> {
+    let read = |sale: &Sale, _: u64| {
+        (
+            sale.vault().master(),
+            Vec::from_iter(sale.envelopes_by_key()),
+        )
+    };
+    let noted = |noted: &ArchiveNote| Some((noted.vault.master, noted.vault.by_key.clone()));
+    let (first, counts) = replica.read_or_note(read, noted).await.ok()?;
+    let others = counts.into_iter().filter(|(id, _)| *id != key_id);
+    Some((first, others.map(|(_, count)| u64::from(count)).sum()))
+}
+
+/// Reads this node's key file again, and compares it with the map and the node's replicas.
+pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
+    let map = router
+        .cluster()
+        .map(cluster::Cluster::map)
+        .unwrap_or_default();
+    let file = router.master_file();
+    let mut status = GetKeyStatusResponse {
+        is_ready: router.is_ready(),
+        ..Default::default()
+    };
+    let (ids, master) = file.reload();
+    match ids {
+        Ok(ids) => status.file_key_ids = ids,
+        Err(why) => status.file_error = format!("{why:#}"),
+    }
+    status.key_id = master.as_ref().map_or(0, |master| master.key_id());
+    let secrets = stored_secrets(&map);
+    let mut has_data = map.keyring.is_some() || !secrets.is_empty();
+    let mut opens_any = map.keyring.is_some() && master.is_some();
+    if let Some(master) = &master {
+        for (context, secret) in &secrets {
+            opens_any |= master.decrypt_secret(context, secret).is_some();
+            status.remaining += u64::from(master.reencrypt_secret(context, secret).is_some());
+        }
+    }
+    for &event_id in map.sales.keys() {
+        let Some(replica) = router.replica(SaleId(event_id)) else {
+            continue;
+        };
+        let Some((first, remaining)) = envelope_keys(&replica, status.key_id).await else {
+            status.unread_event_ids.push(event_id);
+            continue;
+        };
+        status.remaining += remaining;
+        if let Some(first) = first {
+            let is_same = master.as_ref().is_some_and(|master| master.id() == first);
+            (has_data, opens_any) = (true, opens_any || is_same);
+            status.is_mismatched |= !is_same;
+        }
+    }
+    status.is_mismatched |= has_data && !opens_any;
+    file.needs_attention.fetch_or(
+        status.is_mismatched || status.remaining > 0,
+        Ordering::Relaxed,
+    );
+    status
+}
+
+/// Returns `None` if the node does not answer.
+pub async fn status_of(router: &dyn Router, node: NodeId) -> Option<GetKeyStatusResponse> {
+    let cluster = router.cluster()?;
+    if node == cluster.node_id() {
+        return Some(status(router).await);
+    }
+    let mut client = VaultServiceClient::new(cluster.peer(node)?);
+    let asked = client.get_key_status(GetKeyStatusRequest {});
+    let answer = tokio::time::timeout(PEER_TIMEOUT, asked).await;
+    Some(answer.ok()?.ok()?.into_inner())
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::log::v1::PutPaymentAccount;
+    use proto::log::v1::map_change::Change;
+
+    use super::*;
+    use crate::privacy::Master;
+
+    #[test]
+    fn rotation_reaches_every_kind_of_stored_secret() {
+        let (old, mut map) = (Master::new(&[1; 32]), Map::default());
+        let encrypt =
+            |context: String| bytes::Bytes::from(old.encrypt_secret(&context, "secret").unwrap());
+        let mail = map.mail_servers.entry(String::new()).or_default();
+        mail.encrypted_password = encrypt(mail_context(mail));
+        let sign_on = map.identity_providers.entry(String::new()).or_default();
+        sign_on.sealed_secret = encrypt(sign_on_context(sign_on));
+        let mut account = PutPaymentAccount::default();
+        account.encrypted_secrets = encrypt(stored::context(&account));
+        map.payment_accounts.insert(String::new(), account.into());
+
+        let both = Master::unlock(&[[1; 32], [2; 32]], None).unwrap();
+        let new = both.rotated(Master::new(&[2; 32]).id()).unwrap();
+        for (context, secret) in stored_secrets(&map.clone()) {
+            let replace = new.reencrypt_secret(&context, secret).unwrap();
+            map.apply(&Change::ReplaceSecret(replace)).unwrap();
+        }
+        assert_eq!(stored_secrets(&map).len(), 3);
+        for (context, secret) in stored_secrets(&map) {
+            assert_eq!(new.decrypt_secret(&context, secret).unwrap(), "secret");
+            assert_eq!(old.decrypt_secret(&context, secret), None);
+            assert_eq!(new.reencrypt_secret(&context, secret), None);
+        }
+    }
+}

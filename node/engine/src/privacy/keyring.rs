@@ -1,0 +1,122 @@
+//! The keyring in the cluster map: the retired master keys and the key of links, encrypted under the current key.
+//!
+//! The current key therefore opens everything that the cluster ever wrote, and a retired key opens nothing newer.
+
+use onsale_auth::secret::random;
+use proto::log::v1::Keyring;
+
+use super::master::{Key, Master};
+
+const CONTEXT: &str = "keyring";
+
+#[doc(hidden)]
+impl Master {
+    /// Opens a keyring with the keys of a file. Without a keyring, the file's first key is the current one.
+    pub fn unlock(secrets: &[[u8; 32]], keyring: Option<&Keyring>) -> Option<Master> {
+        let spare: Vec<Key> = secrets.iter().map(Key::new).collect();
+        let mut master = Master::new(secrets.first()?);
+        if let Some(keyring) = keyring {
+            let current = spare
+                .iter()
+                .find(|key| keyring.key_ids.last() == Some(&key.id))?;
+            let content = current.decrypt(CONTEXT, &keyring.encrypted_keys)?;
+            let (link_key, retired) = content.as_chunks::<32>().0.split_first()?;
+            master = Master::new(retired.first().unwrap_or(&current.secret));
+            master.keys = retired
+                .iter()
+                .chain([&current.secret])
+                .map(Key::new)
+                .collect();
+            (master.link_key, master.keyring) = (*link_key, keyring.clone());
+        }
+        master.spare = spare;
+        Some(master)
+    }
+
+    pub fn keyring(&self) -> &Keyring {
+        &self.keyring
+    }
+
+    /// Makes another key of the file the current one. Returns `None` if the file lacks it, or it was used before.
+    pub fn rotated(&self, key_id: u64) -> Option<Master> {
+        if self.keys.iter().any(|key| key.id == key_id) {
+            return None;
+        }
+        let mut next = self.clone();
+        next.keys
+            .push(self.spare.iter().find(|key| key.id == key_id)?.clone());
+        next.with_new_keyring()
+    }
+
+    pub fn with_links_revoked(&self) -> Option<Master> {
+        let mut next = self.clone();
+        next.link_key = random().ok()?;
+        next.keyring.link_revocations += 1;
+        next.with_new_keyring()
+    }
+
+    fn with_new_keyring(mut self) -> Option<Master> {
+        let (current, retired) = self.keys.split_last()?;
+        let mut content = self.link_key.to_vec();
+        content.extend(retired.iter().flat_map(|key| key.secret));
+        self.keyring.encrypted_keys = current.encrypt(CONTEXT, content)?.into();
+        self.keyring.key_ids = self.keys.iter().map(|key| key.id).collect();
+        self.keyring.revision += 1;
+        Some(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::ids::PartnerId;
+    use domain::rejection::Rejection;
+    use onsale_api::privacy::Person;
+
+    use super::*;
+
+    /// Returns what a node has whose file holds only the new key.
+    fn rotate(from: &Master, to: u8) -> Master {
+        let mut both = from.clone();
+        both.spare = vec![Key::new(&[to; 32])];
+        let rotated = both.rotated(both.spare[0].id).unwrap();
+        Master::unlock(&[[to; 32]], Some(rotated.keyring())).unwrap()
+    }
+
+    #[test]
+    fn rotation_keeps_tags_and_locks_retired_keys_out() {
+        let first = Master::new(&[1; 32]);
+        let second = rotate(&first, 2);
+        let third = rotate(&second, 3);
+        let ada = Person {
+            name: "Ada".into(),
+            ..Person::default()
+        };
+        let new = third.seal(5, PartnerId(1), &ada).unwrap();
+        for retired in [&first, &second] {
+            let mut old = retired.seal(5, PartnerId(1), &ada).unwrap();
+            assert_eq!(
+                (old.master, old.print, &old.tags),
+                (new.master, new.print, &new.tags)
+            );
+            old.key = third.rewrap(5, &old).unwrap();
+            for envelope in [&old, &new] {
+                assert!(third.open(5, envelope) == Ok(ada.clone()));
+                assert!(retired.open(5, envelope) == Err(Rejection::OtherMasterKey));
+            }
+        }
+        assert!(Master::unlock(&[[1; 32], [2; 32]], Some(third.keyring())).is_none());
+        let all = Master::unlock(&[[1; 32], [3; 32]], Some(third.keyring())).unwrap();
+        assert!(all.rotated(first.id()).is_none());
+    }
+
+    #[test]
+    fn credentials_change_only_when_links_are_revoked() {
+        let first = Master::new(&[1; 32]);
+        let (derived, second) = (first.derive("a", &[]), rotate(&first, 2));
+        assert_eq!(second.derive_revocable("a", &[]), derived);
+        let revoked = second.with_links_revoked().unwrap();
+        assert_ne!(revoked.derive_revocable("a", &[]), derived);
+        assert_eq!(revoked.derive("a", &[]), derived);
+        assert_eq!(rotate(&revoked, 3).link_key, revoked.link_key);
+    }
+}

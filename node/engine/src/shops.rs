@@ -1,0 +1,83 @@
+//! The URLs and secrets of separate shop instances, from which a node makes the links in emails.
+//!
+//! Instances repeat their announcement, so it stays in memory only, and one that has stopped is forgotten.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use cluster::Cluster;
+use domain::ids::PartnerId;
+use proto::cluster::v1::RelayShopRequest as Shop;
+use proto::cluster::v1::vault_service_client::VaultServiceClient;
+use tokio::time::{Instant, timeout};
+
+pub const ANNOUNCE_EVERY: Duration = Duration::from_secs(5);
+const RUNNING_FOR: Duration = Duration::from_secs(12);
+const REMEMBERED_FOR: Duration = Duration::from_secs(600);
+const RELAY_TIMEOUT: Duration = Duration::from_secs(1);
+/// The most URLs of one partner and organiser.
+const URLS_MAX: usize = 32;
+
+/// The latest announcement of each URL, oldest first.
+#[derive(Default)]
+pub struct Shops(Mutex<Vec<(Shop, Instant)>>);
+
+impl Shops {
+    pub fn insert(&self, shop: Shop) {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_sibling =
+            |it: &Shop| it.partner_id == shop.partner_id && it.organiser == shop.organiser;
+        all.retain(|(it, at)| {
+            at.elapsed() < REMEMBERED_FOR && !(is_sibling(it) && it.url == shop.url)
+        });
+        if all.iter().filter(|(it, _)| is_sibling(it)).count() < URLS_MAX {
+            all.push((shop, Instant::now()));
+        }
+    }
+
+    /// Returns the shops that can show a partner's orders at an organiser, latest first, each with whether it is running.
+    pub fn of(&self, partner: PartnerId, organiser: &str) -> Vec<(Shop, bool)> {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter()
+            .rev()
+            .filter(|(it, at)| it.partner_id == partner.0 && at.elapsed() < REMEMBERED_FOR)
+            .filter(|(it, _)| it.organiser.as_ref().is_none_or(|only| only == organiser))
+            .map(|(it, at)| (it.clone(), at.elapsed() < RUNNING_FOR))
+            .collect()
+    }
+}
+
+/// Passes an announcement to the other nodes. One that misses it gets the next.
+pub async fn relay(cluster: &Cluster, shop: &Shop) {
+    let mut calls = Vec::new();
+    for &node in cluster.map().nodes.keys() {
+        if node != cluster.node_id()
+            && let Some(channel) = cluster.peer(node)
+        {
+            let (mut client, shop) = (VaultServiceClient::new(channel), shop.clone());
+            calls.push(async move { _ = client.relay_shop(shop).await });
+        }
+    }
+    _ = timeout(RELAY_TIMEOUT, futures::future::join_all(calls)).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn announcement_reaches_only_its_partner_and_organiser() {
+        let shops = Shops::default();
+        for url in 0..=URLS_MAX {
+            shops.insert(Shop {
+                partner_id: 1,
+                organiser: Some("Opera".into()),
+                url: url.to_string(),
+                ..Shop::default()
+            });
+        }
+        assert_eq!(shops.of(PartnerId(1), "Opera").len(), URLS_MAX);
+        assert!(shops.of(PartnerId(1), "Club").is_empty());
+        assert!(shops.of(PartnerId(2), "Opera").is_empty());
+    }
+}
