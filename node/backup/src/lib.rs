@@ -25,6 +25,8 @@ mod cut;
 mod directory;
 pub mod drill;
 mod earlier;
+#[doc(hidden)]
+pub mod encrypted;
 mod entries;
 pub mod gap;
 mod history;

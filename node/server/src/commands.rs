@@ -3,6 +3,8 @@
 pub mod backup_drill;
 pub mod backup_source;
 pub mod certs;
+#[doc(hidden)]
+pub mod key_test;
 pub mod restore;
 pub mod serve;
 pub mod shop;

@@ -1,0 +1,143 @@
+//! Tries a master key file on restored data, for `restore` and `backup-drill`.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, ensure};
+use onsale_api::master_key::key_name;
+use onsale_backup::encrypted::Encrypted;
+use onsale_backup::print;
+use onsale_engine::master_key::stored_secrets;
+use onsale_engine::privacy::{Master, MasterFile};
+
+use crate::config::Config;
+
+#[derive(clap::Args, Debug, Default)]
+pub struct KeyFile {
+    /// The master key file to try on the restored data [default: that of the node in --config]
+    #[arg(long, value_name = "FILE")]
+    master_key: Option<PathBuf>,
+}
+
+impl KeyFile {
+    /// A restored directory is complete without the key, so only a key that was named as an option must fit.
+    pub(super) fn after_restore(
+        &self,
+        config: Option<&Config>,
+        data: &Encrypted,
+    ) -> anyhow::Result<()> {
+        match self.test(config, data) {
+            Err(why) if self.master_key.is_none() => print(format_args!("WARNING: {why:#}")),
+            tested => tested.context("the data directory was restored, but the key test failed"),
+        }
+    }
+
+    /// Prints the result. A machine that has no key is no failure.
+    pub(super) fn test(&self, config: Option<&Config>, data: &Encrypted) -> anyhow::Result<()> {
+        let Some(needed) = needed(data) else {
+            return print(
+                "no master key is needed: the backup has no personal data or stored secrets",
+            );
+        };
+        let configured = config.map(|it| MasterFile::locate(&it.privacy, &it.node.data_dir));
+        let readable = configured.filter(|path| File::open(path).is_ok());
+        let Some(path) = self.master_key.clone().or(readable) else {
+            return print(format_args!(
+                "master key NOT tested: there is no readable key file (--master-key or privacy.master_key). This backup needs {needed}"
+            ));
+        };
+        let opened = MasterFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
+        print(opened.with_context(|| {
+            format!(
+                "this backup needs {needed}, and {} does not open it",
+                path.display()
+            )
+        })?)
+    }
+}
+
+/// Names the keys that a node needs for this data.
+fn needed(data: &Encrypted) -> Option<String> {
+    let in_keyring = data.map.keyring.as_ref().map_or(&[][..], |it| &it.key_ids);
+    // The root group's log may end just before a rotation that an event's log has.
+    let used = data
+        .samples
+        .values()
+        .flat_map(|it| [it.master, it.key_id()]);
+    let mut ids: BTreeSet<u64> = used.filter(|id| !in_keyring.contains(id)).collect();
+    ids.extend(in_keyring.last());
+    if ids.is_empty() {
+        let has_secrets = !stored_secrets(&data.map).is_empty();
+        return has_secrets.then(|| "the cluster's original master key".into());
+    }
+    let names = ids
+        .into_iter()
+        .map(|id| format!("the master key {}", key_name(id)));
+    Some(Vec::from_iter(names).join(" and "))
+}
+
+fn try_keys(keys: &[[u8; 32]], data: &Encrypted) -> anyhow::Result<String> {
+    let names = Vec::from_iter(keys.iter().map(|key| key_name(Master::new(key).id()))).join(", ");
+    let master = Master::unlock(keys, data.map.keyring.as_ref())
+        .with_context(|| format!("the file has {names}"))?;
+    let mut events = BTreeSet::new();
+    for ((event_id, _), envelope) in &data.samples {
+        ensure!(
+            master.open(*event_id, envelope).is_ok(),
+            "cannot decrypt the personal data of event {event_id}. The file has {names}; it must list the needed keys, oldest first"
+        );
+        events.insert(event_id);
+    }
+    let secrets = stored_secrets(&data.map);
+    for (context, secret) in &secrets {
+        ensure!(
+            master.decrypt_secret(context, secret).is_some(),
+            "cannot decrypt the secret of {}. The file has {names}",
+            context.replace(char::is_control, " ")
+        );
+    }
+    Ok(format!(
+        "master key {} opens the personal data of {} events, and {} stored secrets",
+        key_name(master.key_id()),
+        events.len(),
+        secrets.len()
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::ids::PartnerId;
+    use onsale_engine::master_key::mail_context;
+
+    use super::*;
+
+    #[test]
+    fn key_is_tried_on_contacts_and_on_secrets() {
+        let master = Master::new(&[1; 32]);
+        let (mut contacts, mut secrets) = (Encrypted::default(), Encrypted::default());
+        assert_eq!(needed(&contacts), None);
+        let envelope = master.seal(5, PartnerId(1), &Default::default()).unwrap();
+        contacts.samples.insert((5, master.id()), envelope.into());
+        let server = secrets.map.mail_servers.entry(String::new()).or_default();
+        server.encrypted_password = master
+            .encrypt_secret(&mail_context(server), "a")
+            .unwrap()
+            .into();
+        for data in [&contacts, &secrets] {
+            assert!(needed(data).is_some());
+            assert!(try_keys(&[[1; 32]], data).is_ok() && try_keys(&[[2; 32]], data).is_err());
+        }
+
+        let new_id = Master::new(&[2; 32]).id();
+        let both = Master::unlock(&[[1; 32], [2; 32]], None).unwrap();
+        contacts.map.keyring = Some(both.rotated(new_id).unwrap().keyring().clone());
+        assert_eq!(
+            needed(&contacts).unwrap(),
+            format!("the master key {new_id:016x}")
+        );
+        assert!(
+            try_keys(&[[1; 32]], &contacts).is_err() && try_keys(&[[2; 32]], &contacts).is_ok()
+        );
+    }
+}
