@@ -12,6 +12,7 @@ mod deadline;
 mod direct;
 mod ending;
 mod feature_flags;
+mod feed_position;
 mod guard;
 mod inventory;
 mod listener;

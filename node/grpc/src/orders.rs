@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use actors::SaleHandle;
 use cluster::Cluster;
+use domain::Feature;
 use domain::ids::OrderId;
 use domain::ids::SaleId;
 use domain::order::Order;
 use domain::sale::{OrderEnding, OrderHistory, Priced, Sale};
-use domain::{Feature, OrderMark};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::prices::price_message;
-use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::Reader;
 use onsale_engine::routing::peer::passed_on;
 use proto::channel::v1::sales_service_client::SalesServiceClient;
@@ -24,11 +23,12 @@ use tokio::time::{Instant, sleep};
 use tonic::{Request, Status};
 
 use crate::ending::{ending, timed_out};
+use crate::feed_position::Position;
 use crate::meter::Counted;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::seats::until_ended;
-use crate::{Entrance, Lane, deadline, output, staleness, status};
+use crate::{Entrance, Lane, deadline, output, staleness};
 
 /// What is looked through for one message.
 const LOOKED_AT: usize = 500;
@@ -61,8 +61,16 @@ pub async fn watch(
     let until = deadline::of_call(request.metadata(), entrance.timeout())?;
     let message = request.into_inner();
     let sale = SaleId(message.event_id);
-    let mark = read(sale, &message.position)?;
-    let orders = match reads::find(entrance, reader, sale, Consistency::Any, until).await? {
+    let mark = Position::read(sale, &message.position, entrance.router().cluster())?;
+    let mut location = reads::find(entrance, reader, sale, Consistency::Any, until).await?;
+    // This replica may only be behind, which is no reason to send all orders again.
+    if let Location::Here(replica) = &location
+        && !message.position.is_empty()
+        && !reads::in_time(until, replica.read(move |sale| mark.is_known_to(sale))).await?
+    {
+        location = reads::find(entrance, reader, sale, Consistency::Leaders, until).await?;
+    }
+    let orders = match location {
         Location::Here(replica) => {
             let stale = staleness::watch(entrance, &replica)?;
             let heartbeat = message.heartbeats.then(|| Heartbeat {
@@ -106,7 +114,7 @@ impl Heartbeat {
 fn follow(
     replica: SaleHandle,
     reader: Reader,
-    mark: OrderMark,
+    mark: Position,
     heartbeat: Option<Heartbeat>,
 ) -> Orders {
     let following = (replica, mark, heartbeat);
@@ -118,15 +126,15 @@ fn follow(
                 .as_ref()
                 .is_some_and(|it| it.is_confirmed(&replica));
             let look = replica.read(move |sale| {
-                let news = sale.orders_after(mark, LOOKED_AT);
-                let orders = news.orders.iter().filter_map(|id| {
+                let (ids, next) = mark.advance(sale, LOOKED_AT);
+                let orders = ids.iter().filter_map(|id| {
                     let order = sale
                         .order(*id)
                         .filter(|order| order.partner == reader.partner)?;
                     Some((order, particulars(sale, *id)))
                 });
-                let caught_up = is_confirmed && sale.orders_after(news.next, 1).next == news.next;
-                (orders.collect::<Vec<_>>(), news.next, caught_up)
+                let caught_up = is_confirmed && next.advance(sale, 1).1 == next;
+                (orders.collect::<Vec<_>>(), next, caught_up)
             });
             let (orders, next, caught_up) = look.await.map_err(reads::read_failed)?;
             let has_moved = next != mark;
@@ -140,7 +148,7 @@ fn follow(
                     orders: orders
                         .map(|(order, more)| order_message(order, Vec::new(), more))
                         .collect(),
-                    position: show(replica.id(), mark),
+                    position: mark.show(replica.id()),
                     caught_up,
                 };
                 return Ok(Some((told, (replica, mark, heartbeat))));
@@ -152,41 +160,6 @@ fn follow(
         }
     })
     .boxed()
-}
-
-fn show(SaleId(event): SaleId, mark: OrderMark) -> String {
-    let OrderMark {
-        trials,
-        placed,
-        changed,
-    } = mark;
-    format!("{event}.{trials}.{placed}.{changed}")
-}
-
-fn read(SaleId(event): SaleId, position: &str) -> Result<OrderMark, Status> {
-    if position.is_empty() {
-        return Ok(OrderMark::default());
-    }
-    let numbers: Vec<u64> = (position.split('.'))
-        .map_while(|part| part.parse().ok())
-        .collect();
-    let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
-    match numbers[..] {
-        [of, trials, placed, changed] if of == event => Ok(OrderMark {
-            trials: narrow(trials),
-            placed: narrow(placed),
-            changed: narrow(changed),
-        }),
-        _ => {
-            let mut violations = Violations::default();
-            violations.add(
-                "position",
-                "must be empty, or a position from an earlier message for this event",
-            );
-            let violations = violations.none(()).err().unwrap_or_default();
-            Err(status::bad_request(violations))
-        }
-    }
 }
 
 pub(crate) fn order_message(

@@ -6,6 +6,7 @@
 
 mod deadline;
 mod direct;
+mod feed_position;
 mod listener {
     mod executor;
 }

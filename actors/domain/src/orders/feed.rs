@@ -9,7 +9,7 @@ use super::Orders;
 /// A place in the sequence of what happened to orders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OrderMark {
-    /// Trials that were begun anew before: each began with no orders.
+    /// The epoch. It changes when test data is reset, and in a restore.
     pub trials: u32,
     /// Orders that were placed before.
     pub placed: u32,
@@ -66,16 +66,13 @@ impl Orders {
         &self.feed
     }
 
-    /// What happened behind a mark, at most so much of it. A mark of an earlier trial is that of its beginning.
+    /// Returns at most `most` updates after a mark. A mark of another epoch, or beyond the end, starts from the beginning.
     pub(crate) fn orders_after(&self, mark: OrderMark, most: usize) -> OrderUpdates {
         let trials = self.feed.trials;
-        let mark = match mark.trials == trials {
-            true => mark,
-            false => OrderMark {
-                trials,
-                ..OrderMark::default()
-            },
-        };
+        let is_known = mark.trials == trials
+            && mark.placed as usize <= self.len()
+            && mark.changed as usize <= self.feed.later.len();
+        let mark = if is_known { mark } else { OrderMark::default() };
         let (placed, changed) = (mark.placed, mark.changed);
         let later = (changed as usize..self.feed.later.len()).take(most);
         let changed = changed.saturating_add(later.len() as u32);
@@ -85,9 +82,7 @@ impl Orders {
         numbers.sort_unstable();
         numbers.dedup();
         let left = most.saturating_sub(numbers.len());
-        let end = (self.len() as u32)
-            .min(placed.saturating_add(left as u32))
-            .max(placed);
+        let end = (self.len() as u32).min(placed.saturating_add(left as u32));
         let orders = numbers.into_iter().chain(placed..end);
         OrderUpdates {
             orders: orders.filter_map(|number| self.nth(number)).collect(),

@@ -1,0 +1,161 @@
+//! A position in an event's order feed. It identifies the history that it belongs to, so the feed starts again instead
+//! of skipping orders when that history was rewound.
+
+use cluster::Cluster;
+use cluster::types::Term;
+use domain::ids::{OrderId, SaleId};
+use domain::{OrderMark, Sale};
+use onsale_engine::input::Violations;
+use tonic::Status;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::status;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Position {
+    mark: OrderMark,
+    /// The hash of the history before the mark. Positions from release 0.3 and earlier have none.
+    history: Option<u32>,
+    /// The term of the last forced takeover or recovery, or 0. Every survivor knows it before any group sells again.
+    takeover: Term,
+}
+
+impl Position {
+    pub fn read(event: SaleId, text: &str, cluster: Option<&Cluster>) -> Result<Position, Status> {
+        let mut position = Position {
+            takeover: cluster.map_or(0, Cluster::seizure_term),
+            ..Position::default()
+        };
+        if text.is_empty() {
+            return Ok(position);
+        }
+        let numbers: Vec<u64> = text
+            .split('.')
+            .map_while(|part| part.parse().ok())
+            .collect();
+        let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
+        match numbers[..] {
+            [of, trials, placed, changed] if of == event.0 => {
+                position.mark = OrderMark {
+                    trials: narrow(trials),
+                    placed: narrow(placed),
+                    changed: narrow(changed),
+                };
+                position.history = text
+                    .split_once(".h")
+                    .and_then(|(_, hash)| hash.parse().ok());
+                Ok(position)
+            }
+            _ => {
+                let mut violations = Violations::default();
+                violations.add(
+                    "position",
+                    "must be empty, or a position from an earlier message for this event",
+                );
+                let violations = violations.none(()).err().unwrap_or_default();
+                Err(status::bad_request(violations))
+            }
+        }
+    }
+
+    /// Release 0.3 ignores the last part, because it is not a number.
+    pub fn show(self, SaleId(event): SaleId) -> String {
+        let OrderMark {
+            trials,
+            placed,
+            changed,
+        } = self.mark;
+        let history = self.history.unwrap_or_default();
+        format!("{event}.{trials}.{placed}.{changed}.h{history}")
+    }
+
+    /// Returns whether this replica has passed the position. If not, it is behind or history was rewound.
+    pub fn is_known_to(self, sale: &Sale) -> bool {
+        let is_same_history = match self.history {
+            Some(hash) => hash == self.hash_before(self.mark, sale),
+            None => self.takeover == 0,
+        };
+        self.mark.placed == 0
+            || (is_same_history && sale.orders_after(self.mark, 0).next == self.mark)
+    }
+
+    /// Returns the next orders and the position after them. An unknown position starts from the first order.
+    pub fn advance(self, sale: &Sale, limit: usize) -> (Vec<OrderId>, Position) {
+        let from = if self.is_known_to(sale) {
+            self.mark
+        } else {
+            OrderMark::default()
+        };
+        let updates = sale.orders_after(from, limit);
+        let (mark, history) = (updates.next, Some(self.hash_before(updates.next, sale)));
+        (
+            updates.orders,
+            Position {
+                mark,
+                history,
+                ..self
+            },
+        )
+    }
+
+    /// The last order also reveals a rewind that no command made, such as a return to a disk snapshot.
+    fn hash_before(self, mark: OrderMark, sale: &Sale) -> u32 {
+        let last = mark.placed.checked_sub(1).and_then(|it| sale.nth_order(it));
+        xxh3_64_with_seed(&last.map_or(0, |id| id.0).to_le_bytes(), self.takeover) as u32
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::command::PaymentReference;
+    use domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
+    use domain::order::{Order, OrderState};
+    use domain::outcome::{SeatRun, SeatRuns};
+    use domain::rules::SaleRules;
+    use domain::venue::{SectionPlan, Venue};
+
+    use super::*;
+
+    /// Reads the feed of a sale that has these orders.
+    fn follow(text: &str, takeover: Term, orders: &[u128]) -> (Vec<u128>, String) {
+        let sections = vec![SectionPlan::General {
+            capacity: 9,
+            category: 0,
+        }];
+        let sale = Sale::new(&Venue { sections }, SaleRules::default(), 0);
+        let mut state = sale.unwrap().export();
+        state.orders.extend(orders.iter().map(|&id| Order {
+            id: OrderId(id),
+            hold: HoldId(id),
+            buyer: BuyerId(id),
+            partner: PartnerId(1),
+            channel: ChannelId(1),
+            payment: PaymentReference::default(),
+            placed_at_ms: 0,
+            seats: SeatRuns::One(SeatRun {
+                section: 0,
+                count: 1,
+                first: 0,
+            }),
+            state: OrderState::Cancelled,
+        }));
+        let mut position = Position::read(SaleId(7), text, None).unwrap();
+        position.takeover = takeover;
+        let (orders, next) = position.advance(&Sale::restore(state).unwrap(), 9);
+        (orders.iter().map(|id| id.0).collect(), next.show(SaleId(7)))
+    }
+
+    #[test]
+    fn feed_restarts_unless_the_position_belongs_to_its_history() {
+        let (_, stored) = follow("", 0, &[1, 2]);
+        for text in [stored.as_str(), "7.0.2.0"] {
+            assert_eq!(follow(text, 0, &[1, 2, 3]).0, [3]);
+            assert_eq!(follow(text, 0, &[1]).0, [1]);
+            let (orders, next) = follow(text, 2_000, &[1, 2]);
+            assert_eq!(orders, [1, 2]);
+            assert_eq!(follow(&next, 2_000, &[1, 2, 3]).0, [3]);
+        }
+        assert_eq!(follow(&stored, 0, &[1, 4, 5]).0, [1, 4, 5]);
+        assert_eq!(follow("7.0.2.1", 0, &[1, 2]).0, [1, 2]);
+    }
+}
