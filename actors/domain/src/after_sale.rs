@@ -185,7 +185,7 @@ impl AfterSale {
     }
 
     /// Adds news, if the event has anybody to tell.
-    pub(crate) fn tell(&mut self, at_ms: u64, subject: u32, what: OutboxTopic) {
+    pub(crate) fn tell(&mut self, level: u32, at_ms: u64, subject: u32, what: OutboxTopic) {
         let is_for_systems = matches!(
             what,
             OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting
@@ -196,12 +196,8 @@ impl AfterSale {
                 self.level_2_invoicing
                     .insert((subject, self.outbox.len() as u32));
             }
-            self.outbox.push(OutboxEntry {
-                at_ms,
-                subject,
-                what,
-                delivered: 0,
-            });
+            let entry = OutboxEntry::new(level, at_ms, subject, what);
+            self.outbox.push(entry);
         }
     }
 

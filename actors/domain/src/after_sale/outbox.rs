@@ -1,6 +1,7 @@
 //! The outbox: notifications to deliver, and the delivery position of each destination.
 
 use super::UndeliveredMessage;
+use crate::features::Feature;
 use crate::ids::OrderId;
 
 /// One thing that happened. The letter about it is written from the state at the time of sending.
@@ -11,7 +12,34 @@ pub struct OutboxEntry {
     pub subject: u32,
     pub what: OutboxTopic,
     /// One bit for each channel, such as email, that has delivered its message. Recorded from log level 3 on.
+    /// In an exported state, the highest bit is reserved.
     pub delivered: u8,
+}
+
+impl OutboxEntry {
+    /// Marks an entry in `delivered` that was made with `Feature::StableMessageIds`. A released struct gains no field.
+    const STABLE_ID: u8 = 0x80;
+
+    #[inline]
+    pub(crate) fn new(level: u32, at_ms: u64, subject: u32, what: OutboxTopic) -> OutboxEntry {
+        let is_stable = Feature::StableMessageIds.is_active_at(level);
+        let delivered = if is_stable { Self::STABLE_ID } else { 0 };
+        OutboxEntry {
+            at_ms,
+            subject,
+            what,
+            delivered,
+        }
+    }
+
+    pub(crate) fn has_stable_id(&self) -> bool {
+        self.delivered & Self::STABLE_ID != 0
+    }
+
+    pub(crate) fn unmarked(mut self) -> OutboxEntry {
+        self.delivered &= !Self::STABLE_ID;
+        self
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -35,7 +35,7 @@ impl Sale {
             if self.has_reminders_at(self.now_ms) {
                 let number = self.desk().reminded;
                 self.after_sale
-                    .tell(self.now_ms, number, OutboxTopic::Reminder);
+                    .tell(self.level, self.now_ms, number, OutboxTopic::Reminder);
                 self.after_sale.desk.reminded = number.saturating_add(1);
             }
         }

@@ -79,7 +79,14 @@ impl Sale {
     }
 
     pub fn news(&self, number: u32) -> Option<OutboxEntry> {
-        self.after_sale.outbox.get(number as usize).copied()
+        Some(self.after_sale.outbox.get(number as usize)?.unmarked())
+    }
+
+    /// Returns whether an outbox entry was made with `Feature::StableMessageIds`.
+    #[doc(hidden)]
+    pub fn has_stable_message_id(&self, number: u32) -> bool {
+        let entry = self.after_sale.outbox.get(number as usize);
+        entry.is_some_and(OutboxEntry::has_stable_id)
     }
 
     /// Returns the outbox entries about the order with this number, each after its index. The iterator searches a
@@ -87,7 +94,7 @@ impl Sale {
     pub fn outbox_of(&self, order: u32) -> impl Iterator<Item = (u32, OutboxEntry)> + Send + use<> {
         let outbox = self.after_sale.outbox.clone();
         (0..self.news_len()).filter_map(move |index| {
-            let entry = *outbox.get(index as usize)?;
+            let entry = outbox.get(index as usize)?.unmarked();
             let is_own = entry.subject == order
                 && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)
                 && !entry.what.is_for_visitor();

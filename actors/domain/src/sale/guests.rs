@@ -127,6 +127,6 @@ impl Sale {
             Some(_) => OutboxTopic::Admitted { until_ms },
             None => return,
         };
-        self.after_sale.tell(self.now_ms, number, topic);
+        self.after_sale.tell(self.level, self.now_ms, number, topic);
     }
 }

@@ -212,14 +212,9 @@ impl Sale {
         if let Some(bill) = self.orders.bill(order)
             && document.kind != InvoiceKind::CarriedOver
         {
-            let entry = OutboxEntry {
-                at_ms: self.now_ms,
-                subject: bill.sold.count(),
-                delivered: 0,
-                what: OutboxTopic::Invoiced {
-                    number: self.invoices(order).len() as u32,
-                },
-            };
+            let number = self.invoices(order).len() as u32;
+            let topic = OutboxTopic::Invoiced { number };
+            let entry = OutboxEntry::new(self.level, self.now_ms, bill.sold.count(), topic);
             // This happens without a destination too, so that one that is added later can be rewound to it.
             self.after_sale.outbox.push(entry);
         }

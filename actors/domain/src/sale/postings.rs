@@ -166,7 +166,7 @@ impl Sale {
             let ledger = &mut self.after_sale.ledger;
             if let Some(number) = ledger.post_legs(self.now_ms, Cause::Sale, order, legs) {
                 self.after_sale
-                    .tell(self.now_ms, number, OutboxTopic::Posting);
+                    .tell(self.level, self.now_ms, number, OutboxTopic::Posting);
             }
         } else {
             let total = self.draft_earnings(order);
@@ -250,7 +250,7 @@ impl Sale {
                 self.after_sale.level_2_postings.insert((order, number));
             }
             self.after_sale
-                .tell(self.now_ms, number, OutboxTopic::Posting);
+                .tell(self.level, self.now_ms, number, OutboxTopic::Posting);
         }
     }
 
@@ -261,7 +261,8 @@ impl Sale {
             return;
         }
         if let Some(bill) = self.orders.bill(order) {
-            self.after_sale.tell(self.now_ms, bill.sold.count(), what);
+            self.after_sale
+                .tell(self.level, self.now_ms, bill.sold.count(), what);
         }
     }
 }

@@ -263,7 +263,8 @@ impl Sale {
         if self.vault.checkouts(order..=order).next().is_some() {
             let order = order.0.to_be_bytes();
             let topic = OutboxTopic::SlowPayment { order, stage };
-            self.after_sale.tell(self.now_ms, u32::MAX, topic);
+            self.after_sale
+                .tell(self.level, self.now_ms, u32::MAX, topic);
         }
     }
 }

@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 use super::invoices::{EventFacts, InvoiceDraft, event_json};
 pub use super::letterhead::{Letterhead, SaleFacts, Stationery};
 use super::links::{LinkTarget, OwnShop};
+use super::message_id::fingerprint;
 use super::notices::{self, Facts, Format};
 use super::reversals;
 use crate::order_details::WholeOrder;
@@ -26,6 +27,8 @@ use crate::order_details::WholeOrder;
 pub struct Draft {
     /// The position of the entry in the outbox, counted from 1.
     pub sequence: u32,
+    /// Whether the ID has the entry's fingerprint. Older messages keep the ID with the feed's epoch.
+    pub has_stable_id: bool,
     entry: OutboxEntry,
     order: Option<OrderId>,
     subject: Subject,
@@ -124,6 +127,7 @@ impl Draft {
         };
         Some(Draft {
             sequence: number + 1,
+            has_stable_id: sale.has_stable_message_id(number),
             entry,
             order,
             subject,
@@ -186,11 +190,13 @@ impl Draft {
         if let Some(reversal) = &self.reversal {
             reversals::describe(&mut data, reversal);
         }
+        let epoch = if self.has_stable_id {
+            fingerprint(self.entry, self.order)
+        } else {
+            head.trials
+        };
         Letter {
-            id: format!(
-                "{}-{}-{}-{}",
-                to.name, head.event_id, head.trials, self.sequence
-            ),
+            id: format!("{}-{}-{epoch}-{}", to.name, head.event_id, self.sequence),
             kind: format!("onsale.{}", self.kind()),
             source: format!("/v1/events/{}", head.event_id),
             subject: self.order.map(|order| id_text(order.0)).unwrap_or_default(),

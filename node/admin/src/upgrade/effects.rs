@@ -35,6 +35,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
     let when = |affects: Affects| vec![(feature.description(), affects)];
     Some(match feature {
         KeyRotation => Vec::new(),
+        // Only new messages are affected, and their IDs are opaque.
+        StableMessageIds => vec![],
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
         | LoadShedding | Team | AbridgedPriceLists | LedgerDigest => vec![],

@@ -194,6 +194,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
         .outbox_of(0)
         .map(|(index, entry)| (index, entry.delivered));
     assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
+    assert!((0..3).all(|index| shop.sale.has_stable_message_id(index)));
 
     shop.ask(Command::CancelOrder { order }).unwrap();
     assert!(shop.serve(ResendOrder { order }).is_err());

@@ -49,6 +49,8 @@ pub type MakeLetterhead = Box<dyn FnOnce() -> anyhow::Result<Letterhead> + Send>
 pub struct Source {
     pub sale: SaleHandle,
     pub trials: u32,
+    /// A forced takeover or a recovery may have lost messages without changing `trials`.
+    pub follows_takeover: bool,
     pub partner: Option<PartnerId>,
     pub decryptor: Decryptor,
     pub router: Arc<ClusterRouter>,
@@ -143,6 +145,7 @@ impl Destination {
         previous: u32,
         renderer: Option<OwnedSemaphorePermit>,
     ) -> Result<Attempted, Undelivered> {
+        draft.has_stable_id |= source.follows_takeover;
         let niceness = source.rendering.niceness;
         if renderer.is_some() {
             priority::lower(niceness);

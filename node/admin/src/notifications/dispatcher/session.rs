@@ -167,6 +167,7 @@ impl<'a> Session<'a> {
         Ok(Some(Arc::new(Source {
             sale: self.sale.clone(),
             trials: self.trials,
+            follows_takeover: place.cluster().is_some_and(|it| it.seizure_term() > 0),
             partner,
             decryptor,
             router: place,
