@@ -11,6 +11,7 @@ use domain::hold::Hold;
 use domain::ids::OrderId;
 use domain::order::{Order, OrderState};
 use domain::outcome::SeatRuns;
+use domain::till::Purpose;
 use onsale_api::gap::{Channel, Gap, Line, Recorded};
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedPrice, ReinstatedSeats};
 use onsale_api::text::id_text;
@@ -40,6 +41,7 @@ pub(crate) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
                 unlike_a_cancel(last, order.id),
             ),
         };
+        let by_hand = by_hand.or_else(|| exchanged_at_counter(then, last, order.id));
         let mut what = of_order(told, last, &order);
         what.number = Some(number);
         if let Some((price, wishes)) = what
@@ -97,6 +99,17 @@ pub(crate) fn between(event_id: u64, then: Option<&Sale>, last: &Sale, seen: &Se
         what: of_hold(last, hold),
     }));
     lines
+}
+
+/// Says why an order cannot be entered without the other half of its exchange, which may be in another event.
+fn exchanged_at_counter(then: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'static str> {
+    let traces = |sale: &Sale| {
+        let paid = sale
+            .till_entries(id)
+            .filter(|it| it.purpose == Purpose::Exchange);
+        paid.count() + sale.case(id).map_or(0, |case| case.rebooked.len())
+    };
+    (traces(last) > then.map_or(0, traces)).then_some("it is half of an exchange at the counter")
 }
 
 /// Says why a hold and its confirmation would not bring an order back with its money where it was.

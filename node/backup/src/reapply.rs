@@ -60,7 +60,7 @@ pub struct Report {
     /// The orders that have new ticket codes.
     pub renumbered: BTreeSet<OrderId>,
     pub released: BTreeSet<HoldId>,
-    /// The orders that cannot come back, each with the reason.
+    /// The orders that cannot come back, each with the reason. The new order of an exchange may be in another event.
     pub unfit: BTreeMap<OrderId, String>,
     /// Personal data comes back that an erasure since the restore could not have found.
     pub has_missed_erasures: bool,

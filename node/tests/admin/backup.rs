@@ -2,6 +2,7 @@
 
 mod bucket;
 mod disaster;
+mod exchanges;
 mod health;
 mod kept;
 mod latest;

@@ -101,6 +101,13 @@ impl Plan {
         self.is_complete = false;
         for id in family {
             let [base, recorded, current] = versions.of(id);
+            // Only the old event knows of an exchange. The caller skips these orders in their own events.
+            for new in recorded.rebooked_beyond(current) {
+                if !choices.skipped.contains(&new.order.0) {
+                    let why = format!("it depends on order {}, which {why}", id_text(culprit.0));
+                    self.report.unfit.insert(new.order, why);
+                }
+            }
             if choices.skipped.contains(&id.0) {
                 // Its next refund would reuse this one's number, and the provider would take it for a retry.
                 if current.order.is_some() && recorded.refunded() > current.refunded() {
@@ -186,7 +193,10 @@ fn merge_family(
         recorded.is_ahead_of(current) || current.is_early_report_of(recorded)
     });
     let overtaken = members().find(|(_, [_, recorded, current])| {
-        current.is_ahead_of(recorded) && !current.is_early_report_of(recorded)
+        // A free ticket that was returned instead of exchanged has no posting to show it.
+        let was_returned =
+            !recorded.rebooked_beyond(current).is_empty() && !recorded.has_lost_more_than(current);
+        was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
     if let Some((id, _)) = overtaken.filter(|_| is_ahead) {
         return Err((
@@ -211,6 +221,14 @@ fn merge_family(
         }
         if choices.skipped.contains(&id.0) {
             return Err((id, "is left out".into()));
+        }
+        let mut rebooked = recorded.rebooked_beyond(current).into_iter();
+        if let Some(new) = rebooked.find(|new| choices.skipped.contains(&new.order.0)) {
+            let (order, event) = (id_text(new.order.0), new.event.0);
+            let why = format!(
+                "was exchanged for order {order} of event {event}, which is not reinstated"
+            );
+            return Err((id, why));
         }
         if let Some(number) = merged
             .number()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::after_sale::{Case, TicketRecord};
+use domain::after_sale::{Case, Rebooked, TicketRecord};
 use domain::hold::Hold;
 use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use domain::ledger::{Account, Posting};
@@ -260,10 +260,22 @@ impl Record {
         (self.is_cancelled() && !other.is_cancelled()) || gone.any(|place| !other.has_lost(*place))
     }
 
-    /// Returns whether it has a sale, a return or a posting that the other record lacks.
+    /// Returns the exchanges for tickets of other events that the other record lacks.
+    pub fn rebooked_beyond(&self, other: &Record) -> Vec<Rebooked> {
+        let lacks = |it: &Rebooked| other.rebooked().all(|known| known.order != it.order);
+        self.rebooked().filter(lacks).collect()
+    }
+
+    fn rebooked(&self) -> impl Iterator<Item = Rebooked> {
+        let decisions = self.case.iter().flat_map(|case| &case.rebooked);
+        decisions.copied().filter(|it| it.reversal.is_some())
+    }
+
+    /// Returns whether it has a sale, a return, an exchange or a posting that the other record lacks.
     pub fn is_ahead_of(&self, other: &Record) -> bool {
         (self.order.is_some() && other.order.is_none())
             || self.has_lost_more_than(other)
+            || !self.rebooked_beyond(other).is_empty()
             || !self.postings_beyond(other).is_empty()
     }
 

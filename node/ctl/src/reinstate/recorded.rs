@@ -10,9 +10,9 @@ use onsale_api::text::id_text;
 use super::{Args, NEW_CODES, Remark, Report, note, post};
 use crate::client::Client;
 
-/// The IDs that stay as they are in all events, each with the event that is the cause. A season ticket has one ID in all
-/// its events, and must come back in all or in none.
-type Omitted = BTreeMap<String, u64>;
+/// The IDs that stay as they are in all events, each with the event that is the cause and its reason. A season ticket,
+/// which has one ID in all its events, and an exchange between events must come back in all or in none.
+type Omitted = BTreeMap<String, (u64, String)>;
 
 /// Returns the lines that have no recording.
 pub fn reapply(
@@ -40,7 +40,7 @@ pub fn reapply(
     let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
         let elsewhere = omitted
             .iter()
-            .filter(|(_, event)| **event != recorded.event_id);
+            .filter(|(_, (event, _))| *event != recorded.event_id);
         let ask = Reapply {
             recording: recorded.recording.clone(),
             skip: elsewhere
@@ -60,28 +60,41 @@ pub fn reapply(
     while !is_settled {
         let before = omitted.len();
         for recorded in recordings {
-            for id in send(recorded, &omitted, true)?
+            for (id, why) in send(recorded, &omitted, true)?
                 .unfit
-                .into_keys()
-                .filter(|id| *id != id_text(0))
+                .into_iter()
+                .filter(|(id, _)| *id != id_text(0))
             {
-                omitted.entry(id).or_insert(recorded.event_id);
+                omitted.entry(id).or_insert((recorded.event_id, why));
             }
         }
         is_settled = omitted.len() == before;
     }
 
+    let has_line = |event_id: u64, id: &String| {
+        recordings
+            .iter()
+            .any(|it| it.event_id == event_id && it.ids.contains(id))
+    };
     for (event_id, (recorded, lines)) in events {
-        let done = send(recorded, &omitted, args.dry_run)?;
+        let mut done = send(recorded, &omitted, args.dry_run)?;
+        // The new order of an exchange is reported with its own line.
+        done.unfit.retain(|id, _| {
+            recorded.ids.contains(id)
+                || !omitted.contains_key(id)
+                || !recordings.iter().any(|it| it.ids.contains(id))
+        });
         let listed: BTreeSet<String> = lines.iter().map(Line::id).collect();
         for line in lines {
             let id = line.id();
             let outcome = if let Some(why) = done.unfit.get(&id) {
                 Err(why.clone())
-            } else if let Some(other) = omitted.get(&id).filter(|other| **other != event_id) {
-                Err(format!(
-                    "it is a season ticket that has a conflict in event {other}"
-                ))
+            } else if let Some((other, why)) = omitted.get(&id).filter(|it| it.0 != event_id) {
+                Err(if has_line(*other, &id) {
+                    format!("it is a season ticket that has a conflict in event {other}")
+                } else {
+                    format!("in event {other}, {why}")
+                })
             } else if deleted.contains(&id) {
                 Err("it is a season ticket whose line in another event was deleted".into())
             } else {
