@@ -25,10 +25,37 @@ use crate::types::{
 };
 
 /// The file beside the snapshots that tells a restored folder from one that has founded a cluster.
-pub(crate) const NOTE: &str = "restored";
+pub(crate) const NOTE: Note = Note::Restored;
 
 /// The file that is not empty until a start has found none of the expelled nodes running.
-pub(crate) const UNCHECKED_NOTE: &str = "predecessors-unchecked";
+pub(crate) const UNCHECKED_NOTE: Note = Note::Unchecked;
+
+/// The small files beside the snapshots. They describe one data directory, and are not in a backup.
+#[derive(Clone, Copy)]
+pub(crate) enum Note {
+    Restored,
+    Unchecked,
+    Expelled,
+    Scrubbed,
+    Complete,
+    Clock,
+}
+
+impl Note {
+    /// The arms also declare what a restore does with each file.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            // Written by `make_folder`.
+            Note::Restored => "restored",
+            Note::Unchecked => "predecessors-unchecked",
+            Note::Expelled => "expelled",
+            // Dropped: the new directory has nothing to scrub, is not a standby, and checks its clock against the events.
+            Note::Scrubbed => "scrubbed",
+            Note::Complete => "complete",
+            Note::Clock => "clock",
+        }
+    }
+}
 
 /// A restored cluster's logs begin at a multiple of this, so it never uses an index that its predecessor may have used.
 const INDEX_STEP: u64 = 1 << 32;

@@ -14,7 +14,7 @@ use crate::snapshot::SnapshotStore;
 pub(crate) const EXPELLED: &str = "EXPELLED: another site has taken over";
 
 /// The file beside the snapshots: the term, then a line for each folder with its name and its address.
-const NOTE: &str = "expelled";
+const NOTE: crate::restore::Note = crate::restore::Note::Expelled;
 
 pub(crate) struct Fence {
     seizure: ArcSwap<Seizure>,
@@ -29,7 +29,7 @@ impl Fence {
         let damaged = || {
             io::Error::new(
                 io::ErrorKind::InvalidData,
-                format!("the file `{NOTE}` is damaged"),
+                format!("the file `{}` is damaged", NOTE.name()),
             )
         };
         let seizure = parse(&String::from_utf8_lossy(&note)).ok_or_else(damaged)?;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::Cluster;
 use crate::components::WallClock;
 
-const NOTE: &str = "clock";
+const NOTE: crate::restore::Note = crate::restore::Note::Clock;
 
 #[doc(hidden)]
 impl Cluster {

@@ -17,7 +17,7 @@ use crate::types::{GroupId, NodeId, ROOT_GROUP};
 pub type Indexes = BTreeMap<GroupId, u64>;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
-const NOTE: &str = "scrubbed";
+const NOTE: crate::restore::Note = crate::restore::Note::Scrubbed;
 
 /// The nodes of the cluster, by whether their files may still hold what was erased.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use crate::snapshot::SnapshotStore;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 /// The file beside the snapshots. It has a line for each group: its id and the moment, Unix milliseconds.
-const NOTE: &str = "complete";
+const NOTE: crate::restore::Note = crate::restore::Note::Complete;
 /// Periods of the gossip between two writes of it.
 const NOTE_PERIODS: u32 = 10;
 

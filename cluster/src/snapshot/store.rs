@@ -14,6 +14,7 @@ use crate::bugs::{Bug, planted};
 use crate::components::{Components, Lanes};
 use crate::disk::{Disk, File};
 use crate::level::{self, Level, Reached};
+use crate::restore::Note;
 use crate::types::{GroupId, SnapshotMeta};
 
 type Job = Box<dyn FnOnce(Arc<dyn Disk>) -> BoxFuture<'static, ()> + Send>;
@@ -330,7 +331,8 @@ impl SnapshotStore {
     }
 
     /// Replaces a small file that belongs to no group, durably.
-    pub(crate) async fn write_note(&self, name: &'static str, text: String) -> io::Result<()> {
+    pub(crate) async fn write_note(&self, note: Note, text: String) -> io::Result<()> {
+        let name = note.name();
         self.run(move |disk| async move {
             let temporary = format!("{name}{TEMPORARY}");
             let file = replace(&disk, &temporary).await?;
@@ -342,7 +344,8 @@ impl SnapshotStore {
     }
 
     /// Reads what `write_note` has written; empty if it never has.
-    pub(crate) async fn read_note(&self, name: &'static str) -> io::Result<Vec<u8>> {
+    pub(crate) async fn read_note(&self, note: Note) -> io::Result<Vec<u8>> {
+        let name = note.name();
         self.run(move |disk| async move {
             match disk.open(name).await {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
