@@ -20,6 +20,7 @@ mod payment_account;
 mod profile;
 mod rejection;
 mod release;
+mod rewind;
 mod sale;
 mod series;
 mod sites;
@@ -54,6 +55,8 @@ pub use pass_key::PassKey;
 pub use profile::Profile;
 pub use rejection::MapRejection;
 pub use release::{BUCKETS, RELEASES_MAX};
+#[doc(hidden)]
+pub use rewind::{Rewound, Undone};
 pub use sale::{SaleEntry, SaleState};
 pub use sites::{Description, Expelled, Seizure};
 pub use snapshot::BadMapSnapshot;

@@ -1,0 +1,448 @@
+//! Declares what a restore to a point does with each later change to the map: it is kept, or undone and listed.
+//!
+//! Access, credentials and records of money are kept, because the world outside has not gone back. No pattern here has
+//! `..`, so a new field does not compile until it has a rule. `docs/how-to/restore-point.md` lists the rules.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use proto::log::v1 as pb;
+
+use super::{ApiKey, Listing, Map, SaleEntry, SaleState, Uploads};
+use crate::level;
+use crate::types::GroupId;
+
+/// The later changes that a restore has found.
+#[derive(Debug, Default)]
+pub struct Rewound {
+    /// Lines for the operator.
+    pub notes: Vec<String>,
+    pub events: BTreeMap<u64, Undone>,
+}
+
+/// The later changes that one event loses.
+#[derive(Debug, Default)]
+pub struct Undone {
+    pub changes: Vec<String>,
+    /// One of them may have taken something off sale, so the event must not sell until it has been reviewed.
+    pub needs_pause: bool,
+}
+
+impl Undone {
+    /// Lists a change that cannot have taken anything off sale.
+    pub fn list(&mut self, name: &str, is_changed: bool) {
+        if is_changed && !self.changes.iter().any(|known| known == name) {
+            self.changes.push(name.to_owned());
+        }
+    }
+
+    /// Lists a change that may have taken something off sale.
+    pub fn pause(&mut self, name: &str, is_changed: bool) {
+        self.list(name, is_changed);
+        self.needs_pause |= is_changed;
+    }
+}
+
+impl Map {
+    /// Turns the map of a restore point into the restored one. `later` is the backup's last map. The `adopted` events
+    /// come back in these groups with everything that `later` has about them.
+    #[doc(hidden)]
+    pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> Rewound {
+        let mut found = Rewound::default();
+        self.adopt(later, adopted);
+        // A keyring needs the log level that it was written at.
+        if later.keyring.is_some() && self.log_level() < later.log_level() {
+            if self.log_level() < level::SCHEDULES {
+                self.keep_sales_open_ended();
+            }
+            self.raised_to = later.raised_to;
+            found.kept("log level", [self.raised_to]);
+        }
+        let has_members = self.log_level() >= level::SCHEDULES;
+        let Map {
+            // Replaced: the restored cluster has new members, and signs passes with a new key.
+            nodes: _,
+            descriptions: _,
+            seizure: _,
+            groups: _,
+            pass_keys: _,
+            // Kept.
+            partners,
+            trusts,
+            strays,
+            tills,
+            mail_servers,
+            identity_providers,
+            payment_accounts,
+            payment_bindings,
+            keyring,
+            series,
+            uploads,
+            version,
+            // Undone, except for what withdrew something.
+            sales,
+            listings,
+            keys,
+            releases,
+            // Undone.
+            stays,
+            halls,
+            profiles,
+            brakes,
+            invitations,
+            raised_to,
+        } = self;
+
+        found.keep("partner", partners, &later.partners);
+        found.keep(
+            "mail server of organiser",
+            mail_servers,
+            &later.mail_servers,
+        );
+        found.keep(
+            "single sign-on of organiser",
+            identity_providers,
+            &later.identity_providers,
+        );
+        found.kept(
+            "unmatched charge",
+            changed(&*strays, &later.strays).map(|id| &id.charge),
+        );
+        strays.clone_from(&later.strays);
+        if *keyring != later.keyring {
+            keyring.clone_from(&later.keyring);
+            found
+                .notes
+                .push("kept: master key rotations and revoked links".into());
+        }
+        for till in later.tills.iter() {
+            if tills.get(&till.id) != Some(till) {
+                found
+                    .notes
+                    .push(format!("kept: till {:?} ({})", till.name, till.id));
+                tills.insert(till.clone());
+            }
+        }
+        // A deleted account may have to refund the orders that come back.
+        let mut accounts = payment_accounts.clone();
+        for account in accounts.values_mut() {
+            Arc::make_mut(account).is_active = false;
+        }
+        accounts.extend(later.payment_accounts.clone());
+        found.keep("payment account", payment_accounts, &accounts);
+        let mut bindings = payment_bindings.clone();
+        bindings.retain(|event, _| !later.sales.contains_key(event));
+        bindings.extend(later.payment_bindings.clone());
+        bindings.retain(|event, _| sales.contains_key(event));
+        found.keep("payment accounts of event", payment_bindings, &bindings);
+        let mut trusted = later.trusts.clone();
+        trusted
+            .retain(|(event, _), _| sales.contains_key(event) || !later.sales.contains_key(event));
+        found.keep("trusted key of event and partner", trusts, &trusted);
+        found.series(series, later, sales);
+        *version = later.version.max(*version);
+
+        let mut drafts = Vec::new();
+        for (event, entry) in sales.iter_mut() {
+            found.sale(entry, later.sales.get(event));
+            if found.listing(*event, listings.get(event), later) {
+                drafts.push(*event);
+            }
+        }
+        found.keys(keys, later, has_members);
+        found.releases(releases, later);
+        let media = listings.values().flat_map(|listing| &listing.0.media);
+        let logos = profiles.values().map(|profile| &profile.0.logo_id);
+        let used = media.map(|medium| &medium.upload_id).chain(logos);
+        found.uploads(uploads, later, &used.collect());
+
+        // The new data directory has never held a copy that has to be scrubbed.
+        stays.values_mut().for_each(|stay| stay.traces.clear());
+        let [then, last] =
+            [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
+        for id in changed(then, last) {
+            let hall = later.halls.get(id).or(halls.get(id));
+            found
+                .notes
+                .extend(hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name)));
+        }
+        found.undone("profile of organiser", changed(&*profiles, &later.profiles));
+        found.undone(
+            "load shedding or circuit breaker",
+            changed(&*brakes, &later.brakes),
+        );
+        // Each can be used once, and may have been.
+        invitations.clear();
+        found.undone("node invitation", later.invitations.keys());
+        found.undone(
+            "log level",
+            (*raised_to < later.raised_to).then_some(later.raised_to),
+        );
+
+        drafts.into_iter().for_each(|event| self.unpublish(event));
+        found
+    }
+
+    /// Makes an event a draft, if the log level has drafts.
+    #[doc(hidden)]
+    pub fn unpublish(&mut self, sale_id: u64) {
+        if self.log_level() > level::FIRST && self.sales.contains_key(&sale_id) {
+            let listing = self
+                .listings
+                .entry(sale_id)
+                .or_insert_with(|| Listing(Arc::default()));
+            let listing = Arc::make_mut(&mut listing.0);
+            (listing.sale_id, listing.is_draft) = (sale_id, true);
+        }
+    }
+
+    fn adopt(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) {
+        for (event, group) in adopted {
+            let Some(entry) = later.sales.get(event) else {
+                continue;
+            };
+            let known = self
+                .sales
+                .get(event)
+                .map(|known| (known.group, known.state));
+            let mut entry = entry.clone();
+            (entry.group, entry.state) = known.unwrap_or((*group, SaleState::Reserved));
+            self.sales.insert(*event, entry);
+            self.listings
+                .extend(later.listings.get(event).map(|it| (*event, it.clone())));
+            self.series.remove(event);
+        }
+    }
+}
+
+impl Rewound {
+    fn kept(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+        self.notes.extend(
+            names
+                .into_iter()
+                .map(|name| format!("kept: {kind} {name:?}")),
+        );
+    }
+
+    fn undone(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+        self.notes.extend(
+            names
+                .into_iter()
+                .map(|name| format!("undone: {kind} {name:?}")),
+        );
+    }
+
+    fn keep<K, V>(&mut self, kind: &str, table: &mut BTreeMap<K, V>, later: &BTreeMap<K, V>)
+    where
+        K: Ord + Clone + std::fmt::Debug,
+        V: PartialEq + Clone,
+    {
+        self.kept(kind, changed(&*table, later));
+        table.clone_from(later);
+    }
+
+    fn sale(&mut self, entry: &mut SaleEntry, later: Option<&SaleEntry>) {
+        let SaleEntry {
+            sale_id,
+            group,
+            name,
+            venue,
+            organiser,
+            starts_at_ms,
+            test_mode,
+            // Follows the event's own state.
+            state: _,
+            details,
+        } = entry;
+        let Some(later) = later else {
+            return self
+                .events
+                .entry(*sale_id)
+                .or_default()
+                .pause("deletion", true);
+        };
+        // The former organiser must not regain the buyers and the money.
+        if *organiser != later.organiser {
+            organiser.clone_from(&later.organiser);
+            self.kept("organiser of event", [*sale_id]);
+        }
+        let pb::SaleDetails {
+            zone,
+            address,
+            ends_at_ms,
+            sale_opens_at_ms,
+            sale_closes_at_ms,
+            last_move,
+            season,
+            // These are undone and listed with the files, the date and the log level that they follow from.
+            file_zone: _,
+            offset: _,
+            open_ended: _,
+        } = &*details;
+        let (undone, last) = (self.events.entry(*sale_id).or_default(), &later.details);
+        undone.list("name", *name != later.name);
+        undone.list("time zone", *zone != last.zone);
+        undone.list("address", *address != last.address);
+        undone.list("season", *season != last.season);
+        undone.list("move to another group", *group != later.group);
+        undone.pause("venue", *venue != later.venue);
+        undone.pause("date", *starts_at_ms != later.starts_at_ms);
+        undone.pause("date", *ends_at_ms != last.ends_at_ms);
+        undone.pause("postponement", *last_move != last.last_move);
+        undone.pause("sales window", *sale_opens_at_ms != last.sale_opens_at_ms);
+        undone.pause("sales window", *sale_closes_at_ms != last.sale_closes_at_ms);
+        undone.pause("test mode", *test_mode != later.test_mode);
+    }
+
+    /// Returns whether the event was unpublished or deleted later. An event without a listing is public.
+    fn listing(&mut self, event: u64, listing: Option<&Listing>, later: &Map) -> bool {
+        if !later.sales.contains_key(&event) {
+            return true;
+        }
+        let empty = pb::PutListing::default();
+        let [then, last] =
+            [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
+        let pb::PutListing {
+            sale_id: _,
+            kind,
+            city,
+            zone,
+            texts,
+            media,
+            is_draft,
+        } = then;
+        let undone = self.events.entry(event).or_default();
+        undone.list(
+            "listing",
+            [kind, city, zone] != [&last.kind, &last.city, &last.zone],
+        );
+        undone.list("listing", (texts, media) != (&last.texts, &last.media));
+        undone.list("publication", *is_draft && !last.is_draft);
+        let is_unpublished = !*is_draft && last.is_draft;
+        self.kept("draft status of event", is_unpublished.then_some(event));
+        is_unpublished
+    }
+
+    /// Every restored event stays in its series, so that the series does not create its date again.
+    fn series(
+        &mut self,
+        series: &mut BTreeMap<u64, pb::PutSeriesMember>,
+        later: &Map,
+        sales: &BTreeMap<u64, SaleEntry>,
+    ) {
+        let date = |it: &pb::PutSeriesMember| (it.series_id, it.planned_start_ms);
+        for (event, member) in &later.series {
+            if sales.contains_key(event) && !series.contains_key(event) {
+                // The date may have been deleted and created again.
+                series.retain(|_, known| date(known) != date(member));
+                series.insert(*event, member.clone());
+                self.kept("series of event", [event]);
+            }
+        }
+    }
+
+    /// Revoked keys stay revoked, and users keep their latest passwords and roles. New keys are undone.
+    fn keys(&mut self, keys: &mut BTreeMap<String, ApiKey>, later: &Map, has_members: bool) {
+        for (id, key) in &later.keys {
+            match keys.get_mut(id) {
+                Some(known) if *known == *key => {}
+                // A user has a password instead of a secret's hash.
+                Some(user) if has_members && key.hash.is_empty() => {
+                    *user = key.clone();
+                    self.kept("password and roles of user", [id]);
+                }
+                _ => {
+                    let staff = if key.operator { "an operator" } else { "staff" };
+                    let owner = later
+                        .partners
+                        .get(&key.partner)
+                        .map_or(staff, |it| &it.name);
+                    self.notes.push(format!(
+                        "key {id} of {owner} was created later and is not restored. Create a new key"
+                    ));
+                }
+            }
+        }
+        keys.retain(|id, key| later.keys.get(id) == Some(&*key));
+    }
+
+    /// A feature flag that was removed, rolled back or reduced stays so. None is switched on or widened.
+    fn releases(&mut self, releases: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
+        let before = releases.clone();
+        releases.retain(|name, release| {
+            let Some(last) = later.releases.get(name) else {
+                return false;
+            };
+            let pb::PutRelease {
+                revision,
+                buckets,
+                channels,
+                sale_ids,
+                returned,
+                // Undone.
+                name: _,
+                seed: _,
+                value: _,
+                tolerance: _,
+                is_removed: _,
+            } = release;
+            let has_scope = narrow(channels, &last.channels) && narrow(sale_ids, &last.sale_ids);
+            *buckets = if has_scope {
+                last.buckets.min(*buckets)
+            } else {
+                0
+            };
+            if !last.returned.is_empty() {
+                returned.clone_from(&last.returned);
+            }
+            *revision = last.revision;
+            true
+        });
+        for name in changed(&before, &later.releases) {
+            if releases.get(name) == later.releases.get(name) {
+                self.kept("feature flag", [name]);
+            } else {
+                self.undone("feature flag", [name]);
+            }
+        }
+    }
+
+    /// Uploads are public, so a deleted one comes back only if something restored shows it.
+    fn uploads(&mut self, uploads: &mut Uploads, later: &Map, used: &BTreeSet<&String>) {
+        let before = std::mem::replace(uploads, later.uploads.clone());
+        for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
+            if used.contains(&upload.id) {
+                uploads.insert(upload);
+                self.undone("deletion of upload", [&upload.id]);
+            } else {
+                self.kept("deletion of upload", [&upload.id]);
+            }
+        }
+    }
+}
+
+/// Returns the keys that were added, changed or removed.
+fn changed<K: Ord, V: PartialEq>(
+    then: impl IntoIterator<Item = (K, V)>,
+    later: impl IntoIterator<Item = (K, V)>,
+) -> std::vec::IntoIter<K> {
+    let (mut then, mut keys) = (BTreeMap::from_iter(then), Vec::new());
+    for (key, value) in later {
+        if then.remove(&key) != Some(value) {
+            keys.push(key);
+        }
+    }
+    keys.extend(then.into_keys());
+    keys.into_iter()
+}
+
+/// Limits a scope to a later one, where an empty list means everything. Returns false if they have nothing in common.
+fn narrow<T: PartialEq + Copy>(scope: &mut Vec<T>, later: &[T]) -> bool {
+    let mut common = later.to_vec();
+    common.retain(|it| scope.is_empty() || scope.contains(it));
+    if common.is_empty() {
+        return later.is_empty();
+    }
+    *scope = common;
+    true
+}
