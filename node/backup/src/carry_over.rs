@@ -1,16 +1,15 @@
 //! Turns a cut into the state that a restored cluster begins with.
 //!
-//! Some of what came later must not be undone: erasures, revoked keys, replaced codes of tickets, releases that were
-//! switched off. And what the world has seen since must not come again with another meaning: revisions, positions in feeds,
-//! numbers of partners.
+//! `Map::rewind` and `rewind` declare which later changes are kept. This module applies them, and repeats erasures. What
+//! the world has seen since must not come again with another meaning, so revisions and feeds move on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use actors::codec::snapshot;
 use anyhow::{Context as _, anyhow};
-use cluster::map::{Map, PassKey, SaleState};
-use cluster::types::GroupId;
+use cluster::map::{Map, PassKey, Rewound, SaleState};
+use cluster::types::{GroupId, ROOT_GROUP};
 use domain::after_sale::EventStatus;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
@@ -26,7 +25,7 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use crate::cut::{Cut, unpack};
-use crate::{earlier, gap, now_ms};
+use crate::{converge, earlier, gap, now_ms, rewind};
 
 /// Revisions go on this far beyond the last that the backup knows. A watcher's old one is then refused as too old.
 const REVISION_JUMP: u64 = 1_000_000_000;
@@ -55,6 +54,7 @@ pub struct CarriedOver {
 pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
     let mut mended = CarriedOver::default();
     let homes = homes(&cut.map, &cut.groups);
+    let mut rewound = mended.rewind_map(cut, &homes)?;
     // The logs end at different times, so the map may still name the group that a sale has left. A move raises its index.
     let mut later = BTreeMap::<u64, &log::SaleSnapshot>::new();
     for sale in cut.later_groups.values().flat_map(|state| &state.sales) {
@@ -65,14 +65,23 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
     }
 
     let in_flight = earlier::seasons_in_flight(&cut.groups)?;
-    let mut begun = BTreeSet::new();
+    let mut begun = cut.adopted.clone();
     for (group, state) in &mut cut.groups {
-        let level = cluster::level::read(state.log_level.as_ref())?;
-        // The pieces of a move cannot be mended. The group that they came from still has the sale, and takes it back.
-        state.arrivals.clear();
+        let log::GroupSnapshot {
+            sales,
+            log_level,
+            arrivals,
+            erased_index,
+            // Later deletions and moves are undone, and `Map::rewind` lists them.
+            retired: _,
+            moved: _,
+        } = state;
+        let level = cluster::level::read(log_level.as_ref())?;
+        // The group that these came from still has the sale, and takes it back.
+        arrivals.clear();
         // The new directory has never held erased data.
-        state.erased_index = 0;
-        for stored in &mut state.sales {
+        *erased_index = 0;
+        for stored in sales {
             let event = stored.sale_id;
             let mut sale = unpack(stored)?;
             let changed = later.get(&event).filter(|last| **last != stored);
@@ -91,16 +100,15 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             begun.extend((sale.phase() != Phase::Announced).then_some(event));
             let is_cancelled = |sale: &Sale| sale.desk().fate == EventStatus::Cancelled;
             if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
-                apply(&mut sale, PartnerId(0), Command::PauseSale);
                 mended.manual_steps.push(format!(
                     "pause event {event} now, and cancel it again after `orders reinstate`"
                 ));
                 mended.notes.push(format!(
-                    "event {event} was cancelled after the restore point. If it was on \
-                     sale, it is now paused. Run `orders reinstate` before you cancel it \
-                     again or resume it"
+                    "event {event} was cancelled after the restore point. Run `orders reinstate` \
+                     before you cancel it again or resume it"
                 ));
             }
+            let undone = rewound.events.entry(event).or_default();
             let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             if let Some(last) = changed
                 .as_mut()
@@ -117,11 +125,40 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                     ));
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.seen);
-                mended.add_later(event, &mut state, last.export(), lines, &in_flight)?;
+                let last = last.export();
+                rewind::event(&mut state, &last, undone);
+                mended.add_later(event, &mut state, last, lines, &in_flight)?;
+            }
+            if homes.get(&event) == Some(group) {
+                let is_incomplete = [ROOT_GROUP, *group]
+                    .iter()
+                    .any(|it| cut.seen.incomplete.contains(it));
+                undone.pause("any that are missing from the backup", is_incomplete);
+                undone.pause("deletion", !later.contains_key(&event));
+                if !undone.changes.is_empty() {
+                    let lost = undone.changes.join(", ");
+                    mended
+                        .notes
+                        .push(format!("event {event} loses these later changes: {lost}"));
+                }
+                if undone.needs_pause || cut.adopted.contains(&event) {
+                    mended
+                        .notes
+                        .extend(rewind::stop_sales(event, &mut state, &mut cut.map));
+                }
             }
             let written = snapshot::write(&state, level);
-            (stored.contents, stored.chapters) = (written.contents, written.chapters);
-            if let Some(frozen) = &mut stored.frozen {
+            let log::SaleSnapshot {
+                contents,
+                chapters,
+                frozen,
+                // These never change, or describe the log.
+                sale_id: _,
+                layout: _,
+                applied_index: _,
+            } = stored;
+            (*contents, *chapters) = (written.contents, written.chapters);
+            if let Some(frozen) = frozen {
                 frozen.journal.clear();
             }
         }
@@ -135,48 +172,47 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
     }
 
     reconcile(cut, &homes, &begun, &mut mended.notes)?;
-    cut.map
-        .stays
-        .values_mut()
-        .for_each(|stay| stay.traces.clear());
-    let has_members = Feature::Team.is_active_at(cut.map.log_level());
-    for (id, key) in &cut.later_map.keys {
-        // A user has a password instead of a secret's hash, and keeps the latest password and roles.
-        if let Some(user) = cut.map.keys.get_mut(id)
-            && has_members
-            && key.hash.is_empty()
-            && *user != *key
-        {
-            *user = key.clone();
-            mended.manual_steps.push(format!(
-                "check the roles of {id}, and reset that user's password"
-            ));
-        }
-        if cut.map.keys.get(id) != Some(key) {
-            let owner = cut.later_map.partners.get(&key.partner);
-            let staff = if key.operator { "an operator" } else { "staff" };
-            let owner = owner.map_or(staff, |partner| &partner.name);
-            mended.notes.push(format!(
-                "key {id} of {owner} was created later and is not restored. Create a new \
-                 key"
-            ));
-        }
-    }
-    let keys: Vec<_> = cut.map.keys.keys().cloned().collect();
-    if cut.map.payment_accounts != cut.later_map.payment_accounts {
-        let note = "payment accounts were changed later, and those changes are kept. Check them in the console";
-        mended.notes.push(note.to_owned());
-    }
-    mended.revoked = mend_access(cut)?;
-    let revoked = keys.iter().filter(|id| !cut.map.keys.contains_key(*id));
-    mended
-        .manual_steps
-        .extend(revoked.map(|id| format!("revoke key {id} again")));
-    mend_releases(cut, &mut mended.notes);
+    mended.notes.extend(rewound.notes);
+    rewind::audit_log(&mut cut.trail, &cut.later_trail, &mut mended.notes)?;
     Ok(mended)
 }
 
 impl CarriedOver {
+    fn rewind_map(
+        &mut self,
+        cut: &mut Cut,
+        homes: &BTreeMap<u64, GroupId>,
+    ) -> anyhow::Result<Rewound> {
+        withdraw_unreached(cut);
+        let (map, mut adopted) = (&mut cut.map, homes.clone());
+        adopted.retain(|event, group| {
+            map.groups.contains_key(group)
+                && (cut.adopted.contains(event) || !map.sales.contains_key(event))
+        });
+        let keys = map.keys.clone();
+        let rewound = map.rewind(&cut.later_map, &adopted);
+        self.revoked = keys.len() - map.keys.len();
+        for (id, before) in keys {
+            self.manual_steps.extend(match map.keys.get(&id) {
+                None => Some(format!("revoke key {id} again")),
+                Some(key) if *key == before => None,
+                Some(_) => Some(format!(
+                    "check the roles of {id}, and reset that user's password"
+                )),
+            });
+        }
+        if !map.pass_keys.is_empty() {
+            let made = pass::PassKey::new(random()?, now_ms());
+            map.pass_keys = vec![PassKey {
+                key_id: made.key_id,
+                secret: made.secret,
+                public: made.public,
+                made_at_ms: made.made_at_ms,
+            }];
+        }
+        Ok(rewound)
+    }
+
     /// Lists and records what happened to an event after the restore point.
     fn add_later(
         &mut self,
@@ -186,11 +222,6 @@ impl CarriedOver {
         lines: Vec<Line>,
         in_flight: &BTreeSet<u128>,
     ) -> anyhow::Result<()> {
-        let lost = earlier::lost_settings(state, &last).join(", ");
-        if !lost.is_empty() {
-            self.notes
-                .push(format!("event {event} loses these later changes: {lost}"));
-        }
         if let Some(recording) = earlier::record(state, last, in_flight) {
             self.recordings.push(Recorded {
                 event_id: event,
@@ -234,7 +265,12 @@ fn was_applied(sale: &Sale, last: &Sale, number: u32) -> bool {
         .is_some_and(|kept| {
             let tag = kept.envelope.tags.all().take(1);
             let mut later = tag.flat_map(|tag| last.vault().tagged(tag, number));
-            later.any(|later| last.vault().envelope(Some(later)) == Some(&kept.envelope))
+            // A rotation of the master key changes the rest of an envelope.
+            later.any(|later| {
+                last.vault()
+                    .get(later)
+                    .is_some_and(|it| it.envelope.sealed == kept.envelope.sealed)
+            })
         })
 }
 
@@ -294,8 +330,8 @@ fn carry_on(
     let newest = last.unwrap_or(sale);
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
     if Feature::OrderFeed.is_active_at(state.level) {
-        // Whoever follows the orders is sent to their beginning, and letters get ids that were never used.
-        state.feed.trials = newest.trials().saturating_add(1);
+        // Whoever follows the orders is sent to their beginning.
+        state.feed.trials = converge::new_feed_epoch()?;
     }
     state.gate.secret = state.gate.secret.or(newest.ticket_secret());
     if let Some(last) = last.filter(|last| last.trials() == sale.trials()) {
@@ -341,94 +377,47 @@ fn reconcile(
         if cut.map.sales.contains_key(event) {
             continue;
         }
-        let unnamed = || log::ReserveSale {
+        let listed = cut.map.apply(&Change::ReserveSale(log::ReserveSale {
             sale_id: *event,
+            group_id: *group,
             name: format!("event {event}"),
             ..Default::default()
-        };
-        let later = cut.later_map.sales.get(event);
-        let mut reserve = later.map_or_else(unnamed, |entry| entry.reserve());
-        reserve.group_id = *group;
-        let listed = cut.map.apply(&Change::ReserveSale(reserve));
+        }));
         listed.with_context(|| format!("cannot add event {event} to the cluster map"))?;
-        if !begun.contains(event) {
+        if begun.contains(event) {
+            cut.map.unpublish(*event);
             notes.push(format!(
-                "event {event} was being created. Repeat that request with \
-             the same idempotency key"
-            ));
-        } else if later.is_none() {
-            notes.push(format!(
-                "event {event} has lost its name and organiser. Set them with `events \
-                 change`"
+                "event {event} has lost its name, organiser and listing, and is a draft. Set them with \
+                 `events change`"
             ));
         }
     }
-    // Only an event whose creation was finished can have gone on sale.
     for (event, entry) in &mut cut.map.sales {
+        // Only an event whose creation was finished can have gone on sale.
         if entry.state == SaleState::Reserved && begun.contains(event) {
             entry.state = SaleState::Opened;
+        } else if entry.state == SaleState::Reserved && homes.contains_key(event) {
+            notes.push(format!(
+                "event {event} was being created. Repeat that request with the same idempotency key"
+            ));
         }
     }
     Ok(())
 }
 
-/// Repeats what took a release back later: its removal, its return, or a smaller share. Nothing is switched on or widened.
-fn mend_releases(cut: &mut Cut, notes: &mut Vec<String>) {
-    cut.map.releases.retain(|name, release| {
-        let (last, before) = (cut.later_map.releases.get(name), release.clone());
-        let unreached = cut.seen.releases.iter().filter(|put| put.name == *name);
-        let later: Vec<_> = last.into_iter().chain(unreached).collect();
-        if last.is_none() || later.iter().any(|put| put.is_removed) {
-            notes.push(format!(
-                "feature flag {name} was removed later, and stays removed"
-            ));
-            return false;
-        }
-        for put in later {
+/// Takes from the last map what the entries behind a missing object have withdrawn.
+fn withdraw_unreached(cut: &mut Cut) {
+    let (map, seen) = (&mut cut.later_map, &cut.seen);
+    map.keys.retain(|id, _| !seen.revoked.contains(id));
+    seen.drafts.iter().for_each(|event| map.unpublish(*event));
+    for put in &seen.releases {
+        if put.is_removed {
+            map.releases.remove(&put.name);
+        } else if let Some(release) = map.releases.get_mut(&put.name) {
             release.buckets = release.buckets.min(put.buckets);
             if !put.returned.is_empty() {
                 release.returned.clone_from(&put.returned);
             }
         }
-        if *release != before {
-            notes.push(format!(
-                "feature flag {name} was later switched off, reduced or rolled back, and \
-                 that change is kept"
-            ));
-        }
-        true
-    });
-}
-
-/// Repeats revocations, keeps later partners without their keys, and replaces the keys that sign passes. Returns the
-/// number of keys revoked.
-fn mend_access(cut: &mut Cut) -> anyhow::Result<usize> {
-    let (map, later) = (&mut cut.map, &cut.later_map);
-    let before = map.keys.len();
-    map.keys
-        .retain(|id, key| later.keys.get(id) == Some(key) && !cut.seen.revoked.contains(id));
-    map.trusts
-        .retain(|of, trust| later.trusts.get(of) == Some(trust));
-    map.identity_providers
-        .retain(|of, provider| later.identity_providers.get(of) == Some(provider));
-    // A replaced key no longer works, and an account that was added later holds money.
-    for account in map.payment_accounts.values_mut() {
-        std::sync::Arc::make_mut(account).is_active = false;
     }
-    map.payment_accounts.extend(later.payment_accounts.clone());
-    // Each can be taken once, and may have been.
-    map.invitations.clear();
-    for (id, partner) in &later.partners {
-        map.partners.entry(*id).or_insert_with(|| partner.clone());
-    }
-    if !map.pass_keys.is_empty() {
-        let made = pass::PassKey::new(random()?, now_ms());
-        map.pass_keys = vec![PassKey {
-            key_id: made.key_id,
-            secret: made.secret,
-            public: made.public,
-            made_at_ms: made.made_at_ms,
-        }];
-    }
-    Ok(before - map.keys.len())
 }

@@ -1,9 +1,13 @@
 //! Makes groups agree whose logs end at different times.
 //!
 //! Each leader ships its own group, so the backup may have an effect in one log and lack its cause in another. Running
-//! nodes never meet that, so it is settled here. Only moves and season tickets span groups.
+//! nodes never meet that, so it is settled here. Moves, exchanges, imports and season tickets span groups.
 
+mod events;
+mod exchanges;
+mod imports;
 mod seasons;
+mod tail;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,12 +15,75 @@ use cluster::map::{SaleState, Stay};
 use cluster::types::GroupId;
 use proto::log::v1 as log;
 
+use self::events::{Events, Groups};
+use self::exchanges::Exchanges;
+use self::imports::Imports;
+use crate::Backup;
 use crate::cut::Cut;
 
-/// Settles the last states of all groups, before `mend`. Returns what the operator has to look at.
-pub fn sales(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) -> anyhow::Result<Vec<String>> {
+/// Steps from this long before the end of the shortest log are examined too, because clocks differ.
+const TAIL_MS: u64 = 60_000;
+/// An import that was decided this long before that end still counts as possibly incomplete.
+const IMPORT_MARGIN_MS: u64 = 1_000;
+
+/// Settles the last states of all groups, before `mend`. The shortest log ends at `complete_ms`. Returns what the
+/// operator has to look at.
+pub fn sales(
+    backup: &Backup,
+    complete_ms: u64,
+    groups: &mut Groups,
+) -> anyhow::Result<Vec<String>> {
     keep_newest_copies(groups);
-    seasons::settle(groups)
+    let mut events = Events::new(groups);
+    let (mut exchanges, mut imports) = survey(&events)?;
+    let from_ms = complete_ms.saturating_sub(TAIL_MS);
+    tail::read(backup, from_ms, |event, at_ms, command| {
+        exchanges.add_terms(event, command);
+        exchanges.add_finish(event, command);
+        imports.add_step(event, command, at_ms + IMPORT_MARGIN_MS > complete_ms);
+    })?;
+    if exchanges.lacks_terms() {
+        tail::read(backup, 0, |event, _, command| {
+            exchanges.add_terms(event, command)
+        })?;
+    }
+    // An imported order can be exchanged, or be part of a season ticket.
+    let mut notes = imports.settle(&mut events)?;
+    notes.extend(exchanges.settle(&mut events)?);
+    notes.extend(exchanges.list_lost(&mut events, from_ms)?);
+    let changed = events.into_changed();
+    events::store(groups, &changed)?;
+    notes.extend(seasons::settle(groups)?);
+    Ok(notes)
+}
+
+/// Ends the exchanges and imports that are under way at a restore point. The running cluster would decide them at a
+/// later time, and in a race with `orders reinstate`. Runs after `mend`, whose recordings need the unchanged state.
+pub fn point(cut: &mut Cut) -> anyhow::Result<Vec<String>> {
+    let (mut events, mut later) = (Events::new(&cut.groups), Events::new(&cut.later_groups));
+    let (mut exchanges, imports) = survey(&events)?;
+    exchanges.adopt_decisions(&mut later)?;
+    let mut notes = imports.settle(&mut events)?;
+    notes.extend(exchanges.settle(&mut events)?);
+    events.repeat_erasures(&mut later)?;
+    let changed = events.into_changed();
+    events::store(&mut cut.groups, &changed)?;
+    Ok(notes)
+}
+
+fn survey(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
+    let (mut exchanges, mut imports) = (Exchanges::default(), Imports::default());
+    events.for_each(|event, sale| {
+        exchanges.add_state(event, sale);
+        imports.add_state(event, sale);
+    })?;
+    Ok((exchanges, imports))
+}
+
+/// Returns the epoch of a restored order feed. It is random, because a backup does not know how often it was restored.
+/// Its range is far above the epochs that were counted from 0, and leaves room to count on.
+pub fn new_feed_epoch() -> anyhow::Result<u32> {
+    Ok((1 << 30) + u32::from_le_bytes(onsale_auth::secret::random()?) / 8)
 }
 
 /// Keeps of each event the copy that came by the last move, whatever the map says: it has all orders of the others.

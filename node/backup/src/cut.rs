@@ -32,7 +32,10 @@ pub struct Cut {
     pub trail: Trail,
     pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
     pub later_map: Map,
+    pub later_trail: Trail,
     pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    /// The events that are restored with their last settings instead of those at the restore point.
+    pub adopted: BTreeSet<u64>,
     pub seen: Seen,
     /// The digests that were compared on the way.
     pub digests: u64,
@@ -49,6 +52,19 @@ pub struct Seen {
     pub revoked: BTreeSet<String>,
     /// The changes of releases in such entries.
     pub releases: Vec<log::PutRelease>,
+    /// The events that such entries unpublish.
+    pub drafts: BTreeSet<u64>,
+    /// The groups whose last changes are unknown, because an object is missing.
+    pub incomplete: BTreeSet<GroupId>,
+    /// The events whose last time is beyond `horizon_ms`.
+    pub ahead: BTreeSet<u64>,
+    /// The events in which retention erased something after the restore point.
+    pub expired: BTreeSet<u64>,
+}
+
+/// Returns the latest timestamp that a correct clock can have written, allowing five minutes of skew.
+pub fn horizon_ms() -> u64 {
+    crate::now_ms() + 300_000
 }
 
 impl Cut {
@@ -72,6 +88,7 @@ impl Cut {
             let mut playback = Playback::begin(backup, group, &start).await?;
             playback.play(|_, _| false, |_| ()).await?;
             cut.digests += playback.digests;
+            cut.seen.note_clocks(&playback).await?;
             if group == ROOT_GROUP {
                 (cut.map, cut.trail) = playback.root.state();
             } else {
@@ -134,6 +151,8 @@ impl Cut {
             self.groups.insert(group, playback.sales().await?);
         }
 
+        let expired = |sale: &Sale| sale.vault().ledger().expired;
+        let before = BTreeSet::from_iter(playback.read(None, expired).await?);
         if let Some(newest) = starts.last().filter(|newest| *newest != start) {
             self.digests += playback.digests;
             let skipped = playback.index + 1..newest.first();
@@ -147,8 +166,14 @@ impl Cut {
             .play(|_, _| false, |entry| seen.note(entry))
             .await?;
         self.digests += playback.digests;
+        seen.note_clocks(&playback).await?;
+        for (event, count) in playback.read(None, expired).await? {
+            if count > 0 && !before.contains(&(event, count)) {
+                seen.expired.insert(event);
+            }
+        }
         if group == ROOT_GROUP {
-            self.later_map = playback.root.state().0;
+            (self.later_map, self.later_trail) = playback.root.state();
         } else if goes_on {
             self.later_groups.insert(group, playback.sales().await?);
         } else {
@@ -159,6 +184,13 @@ impl Cut {
 }
 
 impl Seen {
+    async fn note_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
+        for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
+            self.ahead.extend((at_ms > horizon_ms()).then_some(event));
+        }
+        Ok(())
+    }
+
     fn note(&mut self, entry: &Committed) {
         if entry.group == ROOT_GROUP {
             return;
@@ -193,9 +225,11 @@ impl Seen {
         });
     }
 
-    /// Reads the erasures, revocations and releases in chunks that no replay reaches.
+    /// Reads the erasures, revocations, drafts and releases in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
+        self.incomplete
+            .extend(history.missing(group).map(|_| group));
         let end = history.starts().last().map_or(0, |start| start.end);
         let mut scratch = Scratch::default();
         each_entry(backup, group, end..u64::MAX, |entry| {
@@ -210,6 +244,9 @@ impl Seen {
                             self.revoked.extend(replace.after.map(|key| key.key_id));
                         }
                         Some(Change::PutRelease(put)) => self.releases.push(put),
+                        Some(Change::PutListing(put)) if put.is_draft => {
+                            self.drafts.insert(put.sale_id);
+                        }
                         _ => {}
                     }
                 }
@@ -230,7 +267,7 @@ impl Seen {
 }
 
 /// Shows the entries of all chunks that reach into a range of indexes, without a replay and across holes.
-fn each_entry(
+pub fn each_entry(
     backup: &Backup,
     group: GroupId,
     range: Range<u64>,

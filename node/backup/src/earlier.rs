@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::snapshot;
 use cluster::types::GroupId;
-use domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus};
-use domain::rejection::Phase;
+use domain::after_sale::{AfterSaleHeader, AfterSaleState};
 use domain::season::PURCHASE;
 use domain::state::SaleState;
 use domain::vault::VaultState;
@@ -13,7 +12,7 @@ use domain::{Feature, Sale};
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, unpack};
-use crate::reapply::{Choices, Recording, loses_blocks, redraw};
+use crate::reapply::{Choices, Recording, redraw};
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
 pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
@@ -44,10 +43,44 @@ pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
                 layout: stored.layout.clone(),
                 ..snapshot::write(&settings_of(last)?, level)
             });
+            cut.adopted.insert(event);
             notes.push(format!(
-                "event {event} was created later. It is restored without its orders, \
-                 waiting room or listing, and is not on sale"
+                "event {event} was created later. It is restored with its latest settings, and is not on sale"
             ));
+        }
+    }
+    Ok(())
+}
+
+/// Does the same for events that left test mode later. Their test tickets would otherwise be valid instead of the real ones.
+pub fn keep_events_live(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
+    for group in cut.groups.values_mut() {
+        let level = cluster::level::read(group.log_level.as_ref())?;
+        for stored in &mut group.sales {
+            let event = stored.sale_id;
+            let modes =
+                [&cut.map, &cut.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
+            let mut later = cut.later_groups.values().flat_map(|group| &group.sales);
+            if modes == [Some(true), Some(false)]
+                && let Some(last) = later.find(|it| it.sale_id == event)
+                && let last = unpack(last)?.export()
+                && !last.rules.test_mode
+                && last.level <= level
+                && let then = unpack(stored)?.export()
+                && then.rules.test_mode
+            {
+                let state = SaleState {
+                    trail: then.trail,
+                    ..settings_of(last)?
+                };
+                let written = snapshot::write(&state, level);
+                (stored.contents, stored.chapters) = (written.contents, written.chapters);
+                stored.frozen = None;
+                cut.adopted.insert(event);
+                notes.push(format!(
+                    "kept: the end of test mode in event {event}, and its latest settings"
+                ));
+            }
         }
     }
     Ok(())
@@ -55,11 +88,7 @@ pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Resul
 
 fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     let mut state = SaleState {
-        phase: if last.phase == Phase::Open {
-            Phase::Paused
-        } else {
-            last.phase
-        },
+        phase: last.phase,
         now_ms: last.now_ms,
         level: last.level,
         planes: last.planes,
@@ -151,37 +180,6 @@ pub fn record(
             .retain(|it| !it.is_open || !it.charges.is_empty());
     }
     Recording::new(state.clone(), last)
-}
-
-/// Names the later changes to an event that nothing brings back.
-pub fn lost_settings(then: &SaleState, last: &SaleState) -> Vec<&'static str> {
-    let desks = [then, last].map(|state| state.office.as_ref().map(|office| &office.desk));
-    let policies = desks.map(|desk| Some(&desk?.policies.last()?.1));
-    let fates = desks.map(|desk| desk.map(|desk| desk.fate));
-    let closed = desks.map(|desk| desk?.closed_ms.last());
-    let changes = [
-        ("closed settlement periods", closed[0] != closed[1]),
-        (
-            "price list",
-            then.prices.lists.last() != last.prices.lists.last(),
-        ),
-        ("promo codes", then.prices.codes != last.prices.codes),
-        ("policy", policies[0] != policies[1]),
-        ("rules", then.rules != last.rules),
-        ("blocked seats", loses_blocks(then, last)),
-        (
-            "postponement",
-            fates[0] != fates[1] && matches!(fates[1], Some(EventStatus::Postponed { .. })),
-        ),
-        (
-            "end of the sale",
-            then.phase != Phase::Closed && last.phase == Phase::Closed,
-        ),
-    ];
-    changes
-        .into_iter()
-        .filter_map(|(name, is_changed)| is_changed.then_some(name))
-        .collect()
 }
 
 /// Gives a cluster with one sale group a second: a recording is installed by a move.

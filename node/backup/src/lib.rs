@@ -7,9 +7,12 @@
 //!           └─ maintenance ── compaction, retention   merges small chunks; deletes what no restore point needs
 //! drill ────┬─ verify     replays everything, through `playback`
 //!           └─ restore ─┬─ cut, converge   the state at one time, or at the ends of all logs
-//!                       ├─ carry_over, gap   later decisions that stay; what was acknowledged later
+//!                       ├─ premature       undoes what a wrong clock or date did too early
+//!                       ├─ rewind          declares what happens to each later change
+//!                       ├─ carry_over, gap   applies that; what was acknowledged later
 //!                       ├─ earlier         prepares for `reapply`, which merges later orders into an event
 //!                       └─ target          the data directory that is made
+//! in_place                a restore on the nodes of the backed-up cluster
 //! reader ───── history, entries, read_ahead   which moments of a group a backup covers; its log
 //! layout, store           the names and bytes of the objects; a directory or a bucket
 //! ```
@@ -30,16 +33,20 @@ pub mod encrypted;
 mod entries;
 pub mod gap;
 mod history;
+#[doc(hidden)]
+pub mod in_place;
 mod lag;
 mod layout;
 mod metrics;
 pub mod playback;
+mod premature;
 mod read_ahead;
 mod reader;
 pub mod reapply;
 pub mod restore;
 pub mod restore_point;
 mod retention;
+mod rewind;
 mod shipping;
 mod store;
 mod target;

@@ -24,6 +24,7 @@ use crate::{Backup, Entries, Item, Start};
 pub struct Playback {
     group: GroupId,
     machine: Arc<dyn Machine>,
+    sales: Option<Arc<Sales>>,
     /// Has the map, if this is the root group.
     pub root: LoneRoot,
     items: std::iter::Peekable<Entries>,
@@ -58,9 +59,16 @@ impl Playback {
     /// Loads the state at a start.
     pub async fn begin(backup: &Backup, group: GroupId, start: &Start) -> anyhow::Result<Playback> {
         let root = LoneRoot::default();
-        let machine = match group {
-            ROOT_GROUP => root.machine(),
-            _ => SaleMachines(idle_sales().await?).machine(group, Arc::new(Leaderless(group))),
+        let sales = if group == ROOT_GROUP {
+            None
+        } else {
+            Some(idle_sales().await?)
+        };
+        let machine = match &sales {
+            None => root.machine(),
+            Some(sales) => {
+                SaleMachines(Arc::clone(sales)).machine(group, Arc::new(Leaderless(group)))
+            }
         };
         let mut index = 0;
         if let Some(snapshot) = backup.snapshot(group, start)? {
@@ -71,6 +79,7 @@ impl Playback {
         Ok(Playback {
             group,
             machine,
+            sales,
             root,
             items: backup.items(group, start.first()..start.end)?.peekable(),
             index,
@@ -115,6 +124,30 @@ impl Playback {
 
     pub async fn digest(&self) -> anyhow::Result<u64> {
         Ok(self.machine.digest().await?.await?)
+    }
+
+    /// Reads one event, or all. Those that are frozen or in the pause of a move are left out.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        event: Option<u64>,
+        read: impl FnOnce(&domain::Sale) -> T + Clone + Send + 'static,
+    ) -> anyhow::Result<Vec<(u64, T)>> {
+        // Waits until everything that was played has been applied.
+        self.digest().await?;
+        let mut found = Vec::new();
+        for sale in self
+            .sales
+            .as_ref()
+            .map(|sales| sales.all())
+            .unwrap_or_default()
+        {
+            if event.is_none_or(|event| event == sale.id().0)
+                && let Ok(value) = sale.read(read.clone()).await
+            {
+                found.push((sale.id().0, value));
+            }
+        }
+        Ok(found)
     }
 
     /// Returns the state of a sale group.

@@ -12,9 +12,10 @@ use prost::Message as _;
 
 use crate::carry_over::{CarriedOver, mend};
 use crate::cut::Cut;
+use crate::encrypted::Encrypted;
 use crate::gap::{self, GAP_FILE};
 use crate::target::Target;
-use crate::{Backup, claim, converge, earlier, moment, now_ms};
+use crate::{Backup, claim, converge, earlier, moment, now_ms, premature};
 
 pub struct Options {
     /// The restore point; `None`: everything that the backup has.
@@ -52,13 +53,41 @@ pub struct Restored {
     pub is_earlier_copy: bool,
 }
 
+/// A restore, with the details that the commands need.
+#[doc(hidden)]
+pub struct Outcome {
+    pub restored: Restored,
+    pub encrypted: Encrypted,
+    /// Where a restore in place has moved the old data.
+    pub set_aside: Option<PathBuf>,
+    /// After a restore in place, the nodes that are promoted when they join.
+    rejoining: Option<Vec<u64>>,
+}
+
 /// Restores a backup into an empty directory.
 pub async fn restore(
     backup: &Backup,
     options: &Options,
     folder: &Path,
 ) -> anyhow::Result<Restored> {
-    let target = Target::begin(folder)?;
+    Ok(restore_in_detail(backup, options, folder).await?.restored)
+}
+
+#[doc(hidden)]
+pub async fn restore_in_detail(
+    backup: &Backup,
+    options: &Options,
+    folder: &Path,
+) -> anyhow::Result<Outcome> {
+    restore_into(backup, options, Target::begin(folder)?).await
+}
+
+pub(crate) async fn restore_into(
+    backup: &Backup,
+    options: &Options,
+    target: Target,
+) -> anyhow::Result<Outcome> {
+    let folder = target.folder.clone();
     let mut backup = backup.clone();
     let (mut cut, complete_ms) = loop {
         match replay(&backup, options.at_ms).await {
@@ -83,7 +112,12 @@ pub async fn restore(
         .damage()
         .map(|damage| format!("skipped: {damage}"))
         .collect();
-    notes.extend(converge::sales(&mut cut.later_groups)?);
+    notes.extend(premature::undo(&backup, &mut cut, options.at_ms).await?);
+    notes.extend(converge::sales(
+        &backup,
+        complete_ms,
+        &mut cut.later_groups,
+    )?);
     if options.at_ms.is_none() {
         cut.groups.clone_from(&cut.later_groups);
     } else {
@@ -95,13 +129,26 @@ pub async fn restore(
             format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
         }));
         earlier::add_later_events(&mut cut, &mut notes)?;
+        earlier::keep_events_live(&mut cut, &mut notes)?;
     }
     let mut mended = mend(&mut cut)?;
     if options.at_ms.is_none() {
         converge::map(&mut cut);
-    } else if !mended.recordings.is_empty() {
-        earlier::ensure_two_groups(&mut cut);
+    } else {
+        notes.extend(converge::point(&mut cut)?);
+        if !mended.recordings.is_empty() {
+            earlier::ensure_two_groups(&mut cut);
+        }
     }
+    let encrypted = Encrypted::of(&cut.map, &cut.groups)?;
+    let rejoining = target.is_in_place.then(|| {
+        let others = cut
+            .later_map
+            .nodes
+            .values()
+            .filter(|it| it.id != node.id && it.state == NodeState::Active);
+        Vec::from_iter(others.map(|it| it.id))
+    });
     let mut fenced = Vec::new();
     cut.map.seizure = Seizure::default();
     if options.fences {
@@ -127,10 +174,17 @@ pub async fn restore(
             .collect(),
         index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
-    let written = target.write(contents, options.segment_mib, &gap).await;
-    written.with_context(|| format!("cannot create {}", folder.display()))?;
-    Ok(Restored {
-        folder: folder.to_owned(),
+    let written = target
+        .write(
+            contents,
+            options.segment_mib,
+            &gap,
+            rejoining.as_deref().unwrap_or_default(),
+        )
+        .await;
+    let set_aside = written.with_context(|| format!("cannot create {}", folder.display()))?;
+    let restored = Restored {
+        folder,
         node,
         at_ms,
         mended,
@@ -138,6 +192,12 @@ pub async fn restore(
         digests: cut.digests,
         fenced,
         is_earlier_copy: !options.fences && options.at_ms.is_some(),
+    };
+    Ok(Outcome {
+        restored,
+        encrypted,
+        set_aside,
+        rejoining,
     })
 }
 
@@ -205,14 +265,24 @@ fn predecessors(
     Ok(folders)
 }
 
-impl Restored {
-    pub fn orders(&self) -> usize {
-        self.mended.orders.values().sum()
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.restored.describe(f, self.rejoining.as_deref())
     }
 }
 
 impl fmt::Display for Restored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.describe(f, None)
+    }
+}
+
+impl Restored {
+    pub fn orders(&self) -> usize {
+        self.mended.orders.values().sum()
+    }
+
+    fn describe(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
         let (mended, node, folder) = (&self.mended, &self.node, self.folder.display());
         let at = onsale_api::local_time::repeated(&moment(self.at_ms));
         let (events, orders) = (mended.orders.len(), self.orders());
@@ -246,18 +316,19 @@ impl fmt::Display for Restored {
                 count(&[Acknowledged::Released])
             )?;
         }
-        writeln!(
-            f,
-            "next: start node {} on {folder} with node.peer_address {} and backup.to set to \
-             a new, empty location",
-            node.id, node.peer_address
-        )?;
-        if mended.sealed > 0 {
-            writeln!(
+        match rejoining {
+            Some([]) => writeln!(f, "next: start the node")?,
+            Some(others) => writeln!(
                 f,
-                "  give it the old privacy.master_key: {} entries are encrypted with it",
-                mended.sealed
-            )?;
+                "next: run the same command on nodes {others:?}, then start all nodes"
+            )?,
+            None => writeln!(
+                f,
+                "next: start node {} on {folder} with node.peer_address {} and backup.to set to \
+                 a new, empty location\n  start the other nodes on empty directories, with their old \
+                 cluster.founders or cluster.join = {:?}",
+                node.id, node.peer_address, node.http_address
+            )?,
         }
         if !self.gap.channels.is_empty() || !self.gap.recordings.is_empty() {
             writeln!(
@@ -266,7 +337,7 @@ impl fmt::Display for Restored {
                  until then, seats that were sold later are on sale, and tickets that were refunded or used later are valid"
             )?;
         }
-        writeln!(
+        write!(
             f,
             "  ask partners for orders and refunds that were acknowledged after {}",
             self.gap.complete_until
@@ -278,18 +349,13 @@ impl fmt::Display for Restored {
                 .map(|it| format!("{} ({})", it.node, it.peer_address))
                 .collect();
             old.dedup();
-            writeln!(
+            write!(
                 f,
-                "  it permanently stops these old nodes when it reaches them: {}\n  old nodes that it cannot reach can sell \
+                "\n  it permanently stops these old nodes when it reaches them: {}\n  old nodes that it cannot reach can sell \
                  the same seats: keep them switched off until their data directories are empty",
                 old.join(", ")
             )?;
         }
-        write!(
-            f,
-            "  start the other nodes on empty directories, with their old cluster.founders or cluster.join = {:?}",
-            node.http_address
-        )?;
         if self.is_earlier_copy {
             write!(
                 f,

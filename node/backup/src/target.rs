@@ -7,7 +7,9 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
+use cluster::disk::folder::FolderDisk;
 use cluster::restore::{Contents, make_folder};
+use cluster::types::NodeId;
 use onsale_api::gap::Gap;
 
 use crate::gap::GAP_FILE;
@@ -15,14 +17,39 @@ use crate::gap::GAP_FILE;
 /// The marker: the parts are made in here, and moved up when they are whole.
 const UNFINISHED: &str = "restoring";
 
-/// A directory that is being restored. Dropping it before anything is written leaves it empty.
-pub struct Target(PathBuf);
+/// The file that lists the nodes to promote when they join.
+pub const REJOINING: &str = "rejoining";
+
+/// Everything that a node keeps in its data directory. A restore carries none of it over.
+pub const DATA_FILES: &[&str] = &[
+    // Written from the backup. `cluster::restore::Note` declares the small files beside the snapshots.
+    "log",
+    "snapshots",
+    GAP_FILE,
+    REJOINING,
+    // Rebuilt from the restored state.
+    "index",
+    "resting",
+    "keyring",
+    // Forgotten, so current problems are emailed again.
+    "problem-emails",
+];
+
+/// A directory that is being restored. Dropping it before anything is written leaves it as it was.
+pub struct Target {
+    pub folder: PathBuf,
+    /// Whether it may hold old data, which is set aside.
+    pub is_in_place: bool,
+    /// Keeps the node from running on the old data.
+    _lock: Option<FolderDisk>,
+}
 
 /// Refuses a directory whose restore has not finished.
 pub fn must_be_whole(folder: &Path) -> anyhow::Result<()> {
     ensure!(
         !folder.join(UNFINISHED).exists(),
-        "a restore into {} is running or was interrupted. Wait for it, or empty the directory and restore again",
+        "a restore into {} is running or was interrupted. Wait for it, or empty the directory and restore again. \
+         A restore with --in-place can simply be repeated",
         folder.display()
     );
     Ok(())
@@ -53,16 +80,72 @@ impl Target {
             .recursive(false)
             .create(folder.join(UNFINISHED))
             .with_context(unusable)?;
-        Ok(Target(folder.to_owned()))
+        Ok(Target {
+            folder: folder.to_owned(),
+            is_in_place: false,
+            _lock: None,
+        })
     }
 
+    /// Begins in the directory of a stopped node.
+    pub fn replace(folder: &Path) -> anyhow::Result<Target> {
+        let unusable = || format!("cannot use {}", folder.display());
+        let (log, unfinished) = (folder.join("log"), folder.join(UNFINISHED));
+        let lock = match log.exists().then(|| FolderDisk::open(&log)).transpose() {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => anyhow::bail!(
+                "{} is in use. Nothing was changed. Stop the node first",
+                folder.display()
+            ),
+            lock => lock.with_context(unusable)?,
+        };
+        let mut private = fs::DirBuilder::new();
+        private
+            .mode(0o700)
+            .recursive(true)
+            .create(unfinished)
+            .with_context(unusable)?;
+        Ok(Target {
+            folder: folder.to_owned(),
+            is_in_place: true,
+            _lock: lock,
+        })
+    }
+
+    /// Moves the node's old data into a new subdirectory, and returns that.
+    pub fn set_aside(&self) -> io::Result<Option<PathBuf>> {
+        let old = Vec::from_iter(
+            DATA_FILES
+                .iter()
+                .filter(|name| self.folder.join(name).exists()),
+        );
+        if old.is_empty() {
+            return Ok(None);
+        }
+        let aside = self
+            .folder
+            .join(format!("before-restore-{}", crate::now_ms()));
+        fs::DirBuilder::new().mode(0o700).create(&aside)?;
+        for name in old {
+            fs::rename(self.folder.join(name), aside.join(name))?;
+        }
+        fs::File::open(&aside)?.sync_all()?;
+        fs::File::open(&self.folder)?.sync_all()?;
+        Ok(Some(aside))
+    }
+
+    /// Returns where the old data is now, if there was any.
     pub async fn write(
         self,
         contents: Contents,
         segment_mib: u64,
         gap: &Gap,
-    ) -> anyhow::Result<()> {
-        let (folder, unfinished) = (&self.0, self.0.join(UNFINISHED));
+        rejoining: &[NodeId],
+    ) -> anyhow::Result<Option<PathBuf>> {
+        let (folder, unfinished) = (&self.folder, self.folder.join(UNFINISHED));
+        // An interrupted restore may have left parts behind.
+        for part in fs::read_dir(&unfinished)? {
+            fs::remove_dir_all(part?.path())?;
+        }
         let log = cluster::log::Config {
             segment_bytes: segment_mib << 20,
             ..Default::default()
@@ -70,12 +153,18 @@ impl Target {
         let components = cluster::production::production(&unfinished)?;
         make_folder(&components, log, contents).await?;
 
+        let aside = self.set_aside()?;
         let mut options = fs::OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
-        let mut file = options.open(folder.join(GAP_FILE))?;
-        file.write_all(&serde_json::to_vec_pretty(gap)?)?;
-        file.sync_all()?;
-        if file.metadata()?.uid() == 0 {
+        for (name, bytes) in [
+            (GAP_FILE, serde_json::to_vec_pretty(gap)?),
+            (REJOINING, serde_json::to_vec(rejoining)?),
+        ] {
+            let mut file = options.open(folder.join(name))?;
+            file.write_all(&bytes)?;
+            file.sync_all()?;
+        }
+        if fs::metadata(folder.join(GAP_FILE))?.uid() == 0 {
             give_to_owner(folder)?;
         }
         // A node refuses snapshots without a log, so the log comes last.
@@ -85,14 +174,15 @@ impl Target {
         }
         fs::remove_dir(&unfinished)?;
         fs::File::open(folder)?.sync_all()?;
-        Ok(fs::File::open(folder.join(".."))?.sync_all()?)
+        fs::File::open(folder.join(".."))?.sync_all()?;
+        Ok(aside)
     }
 }
 
 impl Drop for Target {
     fn drop(&mut self) {
         // Fails, and so keeps the marker, once anything is written into it.
-        let _kept = fs::remove_dir(self.0.join(UNFINISHED));
+        let _kept = fs::remove_dir(self.folder.join(UNFINISHED));
     }
 }
 
@@ -102,7 +192,11 @@ fn give_to_owner(folder: &Path) -> io::Result<()> {
     let Some(owner) = owners.iter().find(|owner| owner.uid() != 0) else {
         return Ok(());
     };
-    let mut waiting = vec![folder.to_owned(), folder.join(GAP_FILE)];
+    let mut waiting = vec![
+        folder.to_owned(),
+        folder.join(GAP_FILE),
+        folder.join(REJOINING),
+    ];
     for part in ["snapshots", "log"].map(|part| folder.join(UNFINISHED).join(part)) {
         for item in fs::read_dir(&part)? {
             waiting.push(item?.path());

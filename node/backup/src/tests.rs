@@ -3,9 +3,12 @@
 mod carry_over;
 mod damage;
 mod day;
+mod halves;
 mod latest;
 mod merging;
 pub mod mock_store;
+mod premature;
+mod rewind;
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;

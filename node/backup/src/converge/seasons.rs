@@ -17,6 +17,7 @@ use domain::{Money, Sale};
 use onsale_api::text::id_text;
 use proto::log::v1::GroupSnapshot;
 
+use super::events::store;
 use crate::carry_over::apply;
 use crate::cut::unpack;
 
@@ -73,17 +74,8 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             changed.extend(ticket.events());
         }
     }
-    for state in groups.values_mut() {
-        let level = cluster::level::read(state.log_level.as_ref())?;
-        for stored in state
-            .sales
-            .iter_mut()
-            .filter(|it| changed.contains(&SaleId(it.sale_id)))
-        {
-            let written = snapshot::write(&sales[&SaleId(stored.sale_id)].image().state(), level);
-            (stored.contents, stored.chapters) = (written.contents, written.chapters);
-        }
-    }
+    sales.retain(|event, _| changed.contains(event));
+    store(groups, &sales)?;
     Ok(notes)
 }
 
@@ -112,6 +104,12 @@ impl Ticket<'_> {
             .any(|event| self.standing(event) == standing)
     }
 
+    fn is_imported(&self) -> bool {
+        let events = self.events().into_iter();
+        let mut cases = events.filter_map(|event| self.sales[&event].case(self.order));
+        cases.any(|case| case.imported.is_some())
+    }
+
     fn is_in_step(&self) -> bool {
         let round = self.part(self.terms.first).map(|first| first.round);
         let mut parts = self.events().into_iter().map(|event| self.part(event));
@@ -127,7 +125,11 @@ impl Ticket<'_> {
                     Some("was cancelled, but is still valid for some events. Refund those parts");
             }
         } else if self.any_is(Standing::Sold) && !self.sell() {
-            note = Some(if self.cancel() {
+            let is_cancelled = self.cancel();
+            note = Some(if is_cancelled && self.is_imported() {
+                "was imported into only some of its events, so it is cancelled. Do not pay its \
+                 refund. Import it again with another order number and no barcode"
+            } else if is_cancelled {
                 "was sold in the last seconds and reached only some of its events, so it is \
                  cancelled. Notify the buyer"
             } else {

@@ -167,18 +167,6 @@ pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleSt
         .sort_by(|one, other| one.name.cmp(&other.name));
 }
 
-/// Returns whether blocks have changed in a way that a merge does not bring back.
-pub fn loses_blocks(base: &SaleState, recorded: &SaleState) -> bool {
-    let mut planes = vacated(&base.planes);
-    for (section, seat) in occupied(recorded) {
-        if let Some(Seated { blocked, .. }) = planes.get_mut(usize::from(section)) {
-            let (word, bit) = bit_of(seat);
-            blocked[word] |= bit;
-        }
-    }
-    planes != vacated(&recorded.planes)
-}
-
 fn occupied(state: &SaleState) -> BTreeSet<(u16, u32)> {
     let purposes = state.purposes.iter().filter(|it| it.name == OCCUPIED);
     let runs = purposes.flat_map(|it| &it.seats);

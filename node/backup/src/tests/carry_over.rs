@@ -339,7 +339,12 @@ async fn a_release_that_was_taken_back_later_stays_so_and_none_is_widened() {
             ("returned", 500, "too slow"),
         ]
     );
-    assert_eq!(notes.len(), 5, "{notes:?}");
+    let count = |start| notes.iter().filter(|it| it.starts_with(start)).count();
+    assert_eq!(
+        ["kept: feature", "undone: feature"].map(count),
+        [5, 2],
+        "{notes:?}"
+    );
 }
 
 #[tokio::test]

@@ -34,7 +34,7 @@ async fn newest_copy_of_a_moved_event_counts_whatever_the_map_says() {
         .stays
         .insert(EVENT, stay(1, 0, Some(Move { from, to, stage })));
 
-    converge::sales(&mut cut.later_groups).unwrap();
+    converge::sales(&place.backup(), COMPLETE_MS, &mut cut.later_groups).unwrap();
     cut.groups.clone_from(&cut.later_groups);
     let mended = mend(&mut cut).unwrap();
     converge::map(&mut cut);
@@ -117,6 +117,7 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             .map_or(Standing::Unsold, |season| season.standing)
     };
 
+    let backup = place.backup();
     let [first, second, third] = &histories;
     let ends = first.iter().flat_map(|a| {
         second
@@ -139,7 +140,7 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             (sale_id as u32, state)
         };
         let mut groups = (1..).zip(ends).map(group).collect();
-        let notes = converge::sales(&mut groups).unwrap();
+        let notes = converge::sales(&backup, u64::MAX, &mut groups).unwrap();
         let mut sales: Vec<Sale> = groups
             .values()
             .map(|state| unpack(&state.sales[0]).unwrap())

@@ -1,0 +1,128 @@
+//! The events in the groups' snapshots, unpacked so that commands can be applied to them offline.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::snapshot;
+use cluster::types::GroupId;
+use domain::Sale;
+use domain::command::{Command, Request, Service};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::vault::AT_ONCE_MAX;
+use proto::log::v1::{GroupSnapshot, SaleSnapshot};
+
+use crate::carry_over::apply;
+use crate::cut::unpack;
+
+pub type Groups = BTreeMap<GroupId, GroupSnapshot>;
+
+pub struct Events<'a> {
+    stored: BTreeMap<SaleId, &'a SaleSnapshot>,
+    unpacked: BTreeMap<SaleId, Sale>,
+    /// Each with the number of envelopes that its vault had taken before.
+    changed: BTreeMap<SaleId, u32>,
+}
+
+impl<'a> Events<'a> {
+    /// Takes the newest copy of an event that is being moved.
+    pub fn new(groups: &'a Groups) -> Events<'a> {
+        let mut copies = Vec::from_iter(groups.values().flat_map(|state| &state.sales));
+        copies.sort_by_key(|copy| copy.applied_index);
+        Events {
+            stored: copies
+                .into_iter()
+                .map(|it| (SaleId(it.sale_id), it))
+                .collect(),
+            unpacked: BTreeMap::new(),
+            changed: BTreeMap::new(),
+        }
+    }
+
+    /// Unpacks every event as it is stored, one at a time.
+    pub fn for_each(&self, mut visit: impl FnMut(SaleId, &Sale)) -> anyhow::Result<()> {
+        for (event, stored) in &self.stored {
+            visit(*event, &unpack(stored)?);
+        }
+        Ok(())
+    }
+
+    pub fn get(&mut self, event: SaleId) -> anyhow::Result<Option<&Sale>> {
+        if let (Entry::Vacant(place), Some(stored)) =
+            (self.unpacked.entry(event), self.stored.get(&event))
+        {
+            place.insert(unpack(stored)?);
+        }
+        Ok(self.unpacked.get(&event))
+    }
+
+    pub fn takes_commands(&self, event: SaleId) -> bool {
+        self.stored
+            .get(&event)
+            .is_some_and(|it| it.frozen.is_none())
+    }
+
+    /// Applies a command no earlier than `at_ms`, unless the event is missing or frozen. The state shows the outcome.
+    pub fn send(&mut self, event: SaleId, at_ms: u64, command: Service) -> anyhow::Result<()> {
+        self.get(event)?;
+        if self.takes_commands(event)
+            && let Some(sale) = self.unpacked.get_mut(&event)
+        {
+            self.changed.entry(event).or_insert(sale.vault().taken());
+            let tick = Request {
+                partner: PartnerId(0),
+                channel: ChannelId(0),
+                key: IdempotencyKey(0),
+                hash: 0,
+                command: Command::ExpireHolds,
+            };
+            // A time in the future comes from a wrong clock.
+            let at_ms = at_ms.min(crate::now_ms()).max(sale.now_ms());
+            sale.apply(at_ms, &tick, &mut Vec::new());
+            apply(sale, PartnerId(0), command.into());
+        }
+        Ok(())
+    }
+
+    /// Erases the personal data that the commands have stored and that the later state no longer has.
+    pub fn repeat_erasures(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
+        for (event, first) in self.changed.clone() {
+            let kept = later
+                .get(event)?
+                .into_iter()
+                .flat_map(|sale| envelopes(sale, first));
+            let kept: BTreeSet<Vec<u8>> = kept.map(|(_, bytes)| bytes).collect();
+            let erased =
+                envelopes(&self.unpacked[&event], first).filter(|it| !kept.contains(&it.1));
+            let erased: Vec<u32> = erased.map(|(number, _)| number).collect();
+            for numbers in erased.chunks(AT_ONCE_MAX).map(Vec::from) {
+                self.send(event, 0, Service::EraseEnvelopes { numbers })?;
+            }
+        }
+        Ok(())
+    }
+
+    pub fn into_changed(mut self) -> BTreeMap<SaleId, Sale> {
+        self.unpacked
+            .retain(|event, _| self.changed.contains_key(event));
+        self.unpacked
+    }
+}
+
+fn envelopes(sale: &Sale, first: u32) -> impl Iterator<Item = (u32, Vec<u8>)> {
+    (first..sale.vault().taken())
+        .filter_map(move |number| Some((number, sale.vault().get(number)?.envelope.sealed.clone())))
+}
+
+/// Replaces the stored states of these events.
+pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::Result<()> {
+    for state in groups.values_mut() {
+        let level = cluster::level::read(state.log_level.as_ref())?;
+        for stored in &mut state.sales {
+            if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
+                let written = snapshot::write(&sale.image().state(), level);
+                (stored.contents, stored.chapters) = (written.contents, written.chapters);
+            }
+        }
+    }
+    Ok(())
+}

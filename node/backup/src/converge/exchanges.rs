@@ -1,0 +1,196 @@
+//! Completes, undoes or lists the exchanges between two events of which a restore has only a part.
+//!
+//! The steps are `Begin` in the new event, `Decide` in the old one, and `Finish` in the new one. `Begin` contains all
+//! terms, so the other two can be repeated. Without it the new seats are unknown, and the exchange can only be listed.
+
+use std::collections::BTreeMap;
+
+use domain::Sale;
+use domain::after_sale::{Rebooking, Reversal};
+use domain::command::{RebookStep, Service};
+use domain::ids::{OrderId, SaleId};
+use onsale_api::ledger;
+use onsale_api::text::id_text;
+
+use super::events::Events;
+
+type EventOrder = (SaleId, OrderId);
+
+/// What is known about exchanges, each under its new order.
+#[derive(Default)]
+pub struct Exchanges {
+    terms: BTreeMap<EventOrder, Rebooking>,
+    /// Those that may lack a step, each with whether it was agreed, if that is known.
+    open: BTreeMap<EventOrder, Option<bool>>,
+    /// The old orders that have given up their tickets.
+    traded_in: BTreeMap<EventOrder, (EventOrder, Reversal)>,
+}
+
+impl Exchanges {
+    pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
+        for rebooking in &sale.desk().rebookings {
+            let new = (event, rebooking.trade_in.new_order);
+            self.terms.insert(new, rebooking.clone());
+            self.open.insert(new, None);
+        }
+        for order in (0..sale.orders_placed()).filter_map(|number| sale.nth_order(number)) {
+            for decision in sale.case(order).into_iter().flat_map(|case| &case.rebooked) {
+                let reversal = decision
+                    .reversal
+                    .and_then(|at| sale.reversals(order).get(at as usize));
+                if let Some(reversal) = reversal {
+                    self.traded_in.insert(
+                        (decision.event, decision.order),
+                        ((event, order), reversal.clone()),
+                    );
+                }
+            }
+        }
+    }
+
+    /// Notes a finished exchange that the old event knows nothing of. Call it after `add_state`.
+    pub fn add_finish(&mut self, event: SaleId, command: &Service) {
+        if let Service::Rebook { step } = command
+            && let RebookStep::Finish {
+                order,
+                is_agreed: true,
+            } = **step
+            && !self.traded_in.contains_key(&(event, order))
+        {
+            self.open.insert((event, order), Some(true));
+        }
+    }
+
+    pub fn add_terms(&mut self, event: SaleId, command: &Service) {
+        if let Service::Rebook { step } = command
+            && let RebookStep::Begin { rebooking, .. } = &**step
+        {
+            let new = (event, rebooking.trade_in.new_order);
+            // The state has the terms that were accepted for an unfinished exchange.
+            if self.open.get(&new) != Some(&None) {
+                self.terms.insert(new, (**rebooking).clone());
+            }
+        }
+    }
+
+    pub fn lacks_terms(&self) -> bool {
+        self.open.keys().any(|new| !self.terms.contains_key(new))
+    }
+
+    /// Makes the open exchanges end as they did after the restore point.
+    pub fn adopt_decisions(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
+        for (new, terms) in &self.terms {
+            self.open.insert(*new, decision(later, terms)?);
+        }
+        Ok(())
+    }
+
+    /// Takes the missing steps, and returns what the operator has to know.
+    pub fn settle(&self, events: &mut Events<'_>) -> anyhow::Result<Vec<String>> {
+        let (mut open, mut notes) = (Vec::new(), Vec::new());
+        for (new, outcome) in &self.open {
+            let order = events.get(new.0)?.and_then(|sale| sale.order(new.1));
+            open.extend(order.map(|order| (order.placed_at_ms, *new, *outcome)));
+        }
+        // In a chain, an order can be traded in only after the exchange that made it has finished.
+        open.sort_unstable();
+        for (at_ms, new, outcome) in open {
+            match self.terms.get(&new) {
+                Some(terms) => notes.extend(finish(events, terms, at_ms, outcome)?),
+                None => notes.push(format!(
+                    "{} comes from an exchange whose old tickets may still be valid. Search for the buyer's other \
+                     orders, and cancel those tickets without a refund",
+                    name(new)
+                )),
+            }
+        }
+        Ok(notes)
+    }
+
+    /// Lists the exchanges since `from_ms` whose new order is not in the backup.
+    pub fn list_lost(&self, events: &mut Events<'_>, from_ms: u64) -> anyhow::Result<Vec<String>> {
+        let mut notes = Vec::new();
+        for (new, (old, reversal)) in &self.traded_in {
+            if reversal.at_ms < from_ms
+                || events
+                    .get(new.0)?
+                    .is_some_and(|sale| sale.order(new.1).is_some())
+            {
+                continue;
+            }
+            let prices = events.get(old.0)?.and_then(Sale::price_list);
+            let credit = prices.map_or("nothing".to_owned(), |(_, it)| {
+                ledger::shown(reversal.credit, &it.list.currency)
+            });
+            notes.push(format!(
+                "{} was exchanged for {}, which is not in the backup. The buyer has lost {} tickets, for which \
+                 {credit} was credited. Unless the new order is listed as exchanged again, sell the new tickets at the \
+                 counter without taking money again",
+                name(*old), name(*new), reversal.tickets
+            ));
+        }
+        Ok(notes)
+    }
+}
+
+/// Applies the steps at the time of the exchange, so that the same deadlines and fees hold.
+fn finish(
+    events: &mut Events<'_>,
+    terms: &Rebooking,
+    at_ms: u64,
+    outcome: Option<bool>,
+) -> anyhow::Result<Option<String>> {
+    let old = (terms.old_event, terms.trade_in.order);
+    let new = (terms.trade_in.new_event, terms.trade_in.new_order);
+    let command = |step| Service::Rebook {
+        step: Box::new(step),
+    };
+    let known = decision(events, terms)?;
+    let outcome = known.or(outcome);
+    if outcome.is_none() && !events.takes_commands(old.0) {
+        // The running cluster finishes it.
+        return Ok(None);
+    }
+    if outcome != Some(false) {
+        let trade_in = Box::new(terms.trade_in.clone());
+        events.send(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
+    }
+    let decided = decision(events, terms)?;
+    let (order, is_agreed) = (new.1, outcome.or(decided) == Some(true));
+    events.send(
+        new.0,
+        at_ms,
+        command(RebookStep::Finish { order, is_agreed }),
+    )?;
+    let has_old_order = events
+        .get(old.0)?
+        .is_some_and(|sale| sale.order(old.1).is_some());
+    let result = if known.is_some() || outcome == Some(false) {
+        return Ok(None);
+    } else if decided == Some(true) {
+        "The restore has completed that exchange"
+    } else if !is_agreed {
+        "The old event cannot confirm that exchange, so the new order is void. Notify the buyer, and settle any \
+         difference that was paid"
+    } else if has_old_order {
+        "The old tickets could not be taken back, so the buyer has both. Cancel the old ones without a refund"
+    } else {
+        "The old order is not in the backup, and the new one is valid. Do not enter the exchanged tickets again"
+    };
+    Ok(Some(format!(
+        "{} was exchanged for {}. {result}",
+        name(old),
+        name(new)
+    )))
+}
+
+/// Returns whether the old event has agreed, once it has decided.
+fn decision(events: &mut Events<'_>, terms: &Rebooking) -> anyhow::Result<Option<bool>> {
+    let (sale, ask) = (events.get(terms.old_event)?, &terms.trade_in);
+    let decision = sale.and_then(|sale| sale.rebooked(ask.order, ask.new_order));
+    Ok(decision.map(|it| it.reversal.is_some() && it.event == ask.new_event))
+}
+
+fn name((event, order): EventOrder) -> String {
+    format!("order {} of event {}", id_text(order.0), event.0)
+}

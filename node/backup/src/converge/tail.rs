@@ -1,0 +1,61 @@
+//! Reads the steps of exchanges and imports from the ends of the logs. An event forgets them once its half is done.
+
+use actors::codec::command::Scratch;
+use actors::codec::record::{self, Records};
+use cluster::types::ROOT_GROUP;
+use domain::command::{Command, CommandKind, Service};
+use domain::ids::SaleId;
+use prost::Message as _;
+use proto::log::v1 as log;
+
+use crate::Backup;
+use crate::layout::Damage;
+use crate::read_ahead::ReadAhead;
+
+/// Visits each step with its event and time, from `from_ms` or somewhat earlier. A step may have been refused.
+pub fn read(
+    backup: &Backup,
+    from_ms: u64,
+    mut visit: impl FnMut(SaleId, u64, &Service),
+) -> anyhow::Result<()> {
+    for group in backup
+        .groups()
+        .into_iter()
+        .filter(|group| *group != ROOT_GROUP)
+    {
+        let mut chunks = backup.history(group)?.outer_chunks();
+        let last_older = chunks
+            .iter()
+            .rposition(|(chunk, _)| (1..from_ms).contains(&chunk.as_of_ms));
+        chunks.drain(..last_older.map_or(0, |last| last + 1));
+        for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
+            // The replay has managed without it.
+            if chunk.as_ref().is_err_and(|error| error.is::<Damage>()) {
+                continue;
+            }
+            let entries = chunk?
+                .entries
+                .into_iter()
+                .flat_map(|entry| log::Entry::decode(entry.payload));
+            for part in entries.flat_map(|entry| entry.parts) {
+                read_part(&part, &mut visit);
+            }
+        }
+    }
+    Ok(())
+}
+
+fn read_part(part: &log::Part, visit: &mut impl FnMut(SaleId, u64, &Service)) {
+    let Some(log::part::Body::Commands(commands)) = &part.body else {
+        return;
+    };
+    let kinds = [CommandKind::Rebook as u8, CommandKind::Import as u8];
+    for bytes in Records::new(&commands.records) {
+        if kinds.contains(&record::kind_number(bytes))
+            && let Ok(request) = record::decode(bytes, &mut Scratch::default())
+            && let Command::Service(service) = request.command
+        {
+            visit(SaleId(part.sale_id), part.at_ms, &service);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! `onsale restore --in-place`, which runs on every node of a stopped cluster.
+//!
+//! The first active node gets the restored state. The others only set their old data aside, join it when they start, and
+//! are then promoted.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use cluster::Cluster;
+use cluster::map::{NodeEntry, NodeState};
+use cluster::types::NodeId;
+
+use crate::restore::{Options, Outcome, restore_into};
+pub use crate::target::DATA_FILES;
+use crate::target::{REJOINING, Target};
+use crate::{Backup, Store, claim, layout};
+
+const LOG_TARGET: &str = "onsale::backup::in_place";
+
+/// Returns the node that gets the restored state.
+pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
+    let mut backup = backup.clone();
+    let map = loop {
+        match backup.map() {
+            Err(error) if backup.set_aside(&error) => {}
+            map => break map?,
+        }
+    };
+    let first = map
+        .nodes
+        .into_values()
+        .find(|node| node.state == NodeState::Active);
+    first.context("the backup lists no active node. Restore without --in-place")
+}
+
+/// Restores the first node. `next` is the store that the restored cluster will back up to.
+pub async fn restore(
+    backup: &Backup,
+    options: &Options,
+    folder: &Path,
+    next: Option<Store>,
+) -> anyhow::Result<Outcome> {
+    if let Some(next) = next {
+        ensure!(
+            next.get(layout::CLUSTER)?.is_none() && !claim::has_parts(&next)?,
+            "{next} already contains a backup, and the restored cluster needs its own. Nothing was changed. \
+             Pass an empty location with --backup-to"
+        );
+    }
+    restore_into(backup, options, Target::replace(folder)?).await
+}
+
+/// Prepares another node to join. Returns where its old data is now, if it had any.
+pub fn vacate(folder: &Path) -> anyhow::Result<Option<PathBuf>> {
+    // A directory that root created here would be closed to the node.
+    if !folder.exists() {
+        return Ok(None);
+    }
+    Ok(Target::replace(folder)?.set_aside()?)
+}
+
+/// Promotes each node that was active before the restore, once, when it has joined again.
+pub async fn promote_returning_nodes(cluster: Cluster, data_dir: PathBuf) {
+    let file = data_dir.join(REJOINING);
+    let listed = fs::read(&file).unwrap_or_default();
+    let mut awaited: BTreeSet<NodeId> = serde_json::from_slice(&listed).unwrap_or_default();
+    while !awaited.is_empty() {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        for node in awaited.clone() {
+            let state = cluster.map().nodes.get(&node).map(|it| it.state);
+            if !cluster.ready()
+                || state.is_none()
+                || (state == Some(NodeState::Learner) && cluster.promote(node).await.is_err())
+            {
+                continue;
+            }
+            tracing::info!(target: LOG_TARGET, node, "a node has rejoined after the restore");
+            awaited.remove(&node);
+            if let Err(error) = fs::write(&file, serde_json::json!(awaited).to_string()) {
+                tracing::warn!(target: LOG_TARGET, %error, "cannot update {}", file.display());
+            }
+        }
+    }
+}

@@ -1,0 +1,479 @@
+//! Undoes what the backed-up cluster did too early, because its clock was ahead or an event had a wrong date.
+//!
+//! Personal data whose retention has not ended comes back, and so do holds that are not yet due. Times in the future are
+//! set back to the present. This changes the last states too, so that neither the restore nor `orders reinstate` repeats
+//! the mistake. Erasures that people asked for are never undone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::command::Scratch;
+use actors::codec::record::{self, Records};
+use actors::codec::snapshot;
+use cluster::map::Trail;
+use cluster::types::{GroupId, ROOT_GROUP};
+use domain::command::{Command, Service};
+use domain::outcome::SeatRun;
+use domain::rejection::Phase;
+use domain::season::PINNED_MS;
+use domain::state::SaleState;
+use domain::vault::{AT_ONCE_MAX, Kept, Origin};
+use domain::{Sale, SectionPlanes, Stage};
+use prost::Message as _;
+use proto::log::v1 as log;
+
+use crate::cut::{Cut, each_entry, horizon_ms, unpack};
+use crate::playback::Playback;
+use crate::reapply::redraw;
+use crate::{Backup, Start, moment, now_ms};
+
+/// What the log tells about one event.
+#[derive(Default)]
+struct Evidence {
+    /// The envelopes that were erased on request.
+    requested: BTreeSet<u32>,
+    /// The envelopes that retention erased after the restore point, or at a time in the future.
+    expired: BTreeMap<u32, Kept>,
+    /// The first timestamp in the future, and the state before it.
+    jump: Option<(u64, SaleState)>,
+}
+
+/// A batch before which the event has to be read.
+struct Suspect {
+    index: u64,
+    event: u64,
+    at_ms: u64,
+    /// The event's start in each of its `ExpireEnvelopes`.
+    expiries: Vec<u64>,
+}
+
+/// Corrects both states of a cut. Returns lines for the operator.
+pub async fn undo(
+    backup: &Backup,
+    cut: &mut Cut,
+    at_ms: Option<u64>,
+) -> anyhow::Result<Vec<String>> {
+    let (now_ms, mut notes) = (now_ms(), Vec::new());
+    // If the whole backup lies in the future, this machine's clock is the wrong one.
+    if backup
+        .groups
+        .values()
+        .all(|history| history.spans().is_empty())
+    {
+        return Ok(notes);
+    }
+    let events = cut.seen.ahead.iter().chain(&cut.seen.expired);
+    let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
+    for group in backup.groups() {
+        if group != ROOT_GROUP && !events.is_empty() {
+            // The restore itself may not need the object that cannot be read.
+            if let Err(error) = gather(backup, group, at_ms, &mut events).await {
+                notes.push(format!(
+                    "cannot search group {group} for data that expired too early: {error:#}"
+                ));
+            }
+        }
+    }
+    let mut rewritten = Vec::new();
+    for (event, evidence) in &mut events {
+        let [then, last] = [&cut.groups, &cut.later_groups].map(|groups| {
+            let sales = groups.values().flat_map(|state| &state.sales);
+            let copies = sales.filter(|it| it.sale_id == *event);
+            copies
+                .max_by_key(|it| it.applied_index)
+                .map(unpack)
+                .transpose()
+        });
+        let (then, Some(last)) = (then?, last?) else {
+            continue;
+        };
+        if let Some(then) = &then {
+            evidence.infer_expired(then, &last);
+            rewritten.extend((then.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
+        }
+        let entry = cut.map.sales.get(event).or(cut.later_map.sales.get(event));
+        let restored = then.as_ref().unwrap_or(&last);
+        let ends_ms = restored.ends_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        evidence.expired.retain(|number, kept| {
+            let mut terms = [restored, &last].into_iter().map(Sale::vault);
+            last.vault().get(*number).is_none()
+                && terms.any(|it| it.until_ms(kept, ends_ms) > now_ms)
+        });
+        if last.now_ms() > horizon_ms() {
+            notes.push(format!(
+                "the clock of event {event} is set back from {} to {}. If this machine's clock is wrong, \
+                 correct it and restore again",
+                moment(last.now_ms()),
+                moment(now_ms)
+            ));
+        } else if evidence.expired.is_empty() {
+            continue;
+        }
+        if !evidence.expired.is_empty() {
+            notes.push(format!(
+                "event {event} keeps {} personal data entries that expired too early. Requests for erasure \
+                 could not find them since then: repeat those requests",
+                evidence.expired.len()
+            ));
+        }
+        for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+            let level = cluster::level::read(group.log_level.as_ref())?;
+            for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
+                let state = evidence.correct(unpack(stored)?.export(), now_ms);
+                let written = snapshot::write(&state, level);
+                (stored.contents, stored.chapters) = (written.contents, written.chapters);
+                stored.frozen.iter_mut().for_each(|it| it.journal.clear());
+            }
+        }
+    }
+    if !rewritten.is_empty()
+        || cut
+            .trail
+            .iter()
+            .last()
+            .is_some_and(|it| it.at_ms > horizon_ms())
+    {
+        for trail in [&mut cut.trail, &mut cut.later_trail] {
+            set_back_audit_log(trail, &rewritten, now_ms)?;
+        }
+        notes.push(
+            "times in the audit log are set back, so saved checkpoints may no longer match".into(),
+        );
+    }
+    Ok(notes)
+}
+
+/// Replays a group up to each suspect batch, and reads what that batch is about to remove.
+async fn gather(
+    backup: &Backup,
+    group: GroupId,
+    point_ms: Option<u64>,
+    events: &mut BTreeMap<u64, Evidence>,
+) -> anyhow::Result<()> {
+    let (starts, horizon_ms) = (backup.history(group)?.starts(), horizon_ms());
+    let mut current = None::<(Start, Playback)>;
+    for Suspect {
+        index,
+        event,
+        at_ms,
+        expiries,
+    } in suspects(backup, group, point_ms, events)?
+    {
+        let Some(start) = starts
+            .iter()
+            .rfind(|it| (it.first()..=it.end).contains(&index))
+        else {
+            continue;
+        };
+        let mut playback = match current.take() {
+            Some((known, playback)) if known == *start => playback,
+            _ => Playback::begin(backup, group, start).await?,
+        };
+        playback
+            .play(|entry, _| entry.index >= index, |_| ())
+            .await?;
+        let read = move |sale: &Sale| {
+            let (vault, is_jump) = (
+                sale.vault(),
+                sale.now_ms() <= horizon_ms && at_ms > horizon_ms,
+            );
+            let overdue = expiries.iter().flat_map(|starts_ms| {
+                let overdue = vault.overdue(sale.ends_ms(*starts_ms), at_ms.max(sale.now_ms()));
+                overdue.take(AT_ONCE_MAX * expiries.len())
+            });
+            let expired = overdue.filter_map(|number| Some((number, vault.get(number)?.clone())));
+            (
+                Vec::from_iter(expired),
+                is_jump.then(|| (at_ms, sale.export())),
+            )
+        };
+        for (_, (expired, jump)) in playback.read(Some(event), read).await? {
+            let evidence = events.entry(event).or_default();
+            evidence.expired.extend(expired);
+            evidence.jump = evidence.jump.take().or(jump);
+        }
+        current = Some((*start, playback));
+    }
+    Ok(())
+}
+
+/// Finds the suspect batches in a group's log, and notes the requested erasures.
+fn suspects(
+    backup: &Backup,
+    group: GroupId,
+    point_ms: Option<u64>,
+    events: &mut BTreeMap<u64, Evidence>,
+) -> anyhow::Result<Vec<Suspect>> {
+    let (mut suspects, mut jumped) = (Vec::new(), BTreeSet::new());
+    let (mut scratch, horizon_ms) = (Scratch::default(), horizon_ms());
+    each_entry(backup, group, 0..u64::MAX, |entry| {
+        for part in log::Entry::decode(entry.payload.clone())?.parts {
+            let (index, event, at_ms) = (entry.index, part.sale_id, part.at_ms);
+            let (Some(evidence), Some(log::part::Body::Commands(commands))) =
+                (events.get_mut(&event), &part.body)
+            else {
+                continue;
+            };
+            let mut expiries = Vec::new();
+            for bytes in Records::new(&commands.records) {
+                if let Ok(request) = record::decode(bytes, &mut scratch)
+                    && let Command::Service(service) = request.command
+                {
+                    match *service {
+                        Service::EraseEnvelopes { numbers } => evidence.requested.extend(numbers),
+                        Service::ExpireEnvelopes { starts_at_ms }
+                            if at_ms > point_ms.unwrap_or(horizon_ms) =>
+                        {
+                            expiries.push(starts_at_ms);
+                        }
+                        _ => {}
+                    }
+                }
+            }
+            if (at_ms > horizon_ms && jumped.insert(event)) || !expiries.is_empty() {
+                suspects.push(Suspect {
+                    index,
+                    event,
+                    at_ms,
+                    expiries,
+                });
+            }
+        }
+        Ok(())
+    })?;
+    // Chunks may overlap.
+    suspects.sort_by_key(|it| it.index);
+    Ok(suspects)
+}
+
+impl Evidence {
+    /// Covers an expiry that fell into a hole in the log. If all requested erasures are known, the other data of orders
+    /// and tickets can only have expired.
+    fn infer_expired(&mut self, then: &Sale, last: &Sale) {
+        let (before, after) = (then.vault(), last.vault());
+        let is_later = |number: &&u32| **number >= before.taken() || before.get(**number).is_some();
+        let requested = self.requested.iter().filter(is_later);
+        let requested = requested
+            .filter(|number| after.get(**number).is_none())
+            .count() as u32;
+        if then.trials() == last.trials()
+            && after.ledger().erased == before.ledger().erased + requested
+        {
+            for number in 0..before.taken() {
+                let lasting = before.get(number).filter(|kept| {
+                    matches!(
+                        kept.origin,
+                        Origin::Order { .. } | Origin::Ticket { .. } | Origin::Recipient { .. }
+                    )
+                });
+                self.expired
+                    .extend(lasting.map(|kept| (number, kept.clone())));
+            }
+        }
+        self.expired
+            .retain(|number, _| !self.requested.contains(number));
+    }
+
+    fn correct(&self, mut state: SaleState, now_ms: u64) -> SaleState {
+        let returned = self.put_back(
+            &mut state,
+            self.expired.iter().map(|(number, it)| (*number, it)),
+        );
+        if let Some(vault) = &mut state.vault {
+            vault.ledger.expired = vault.ledger.expired.saturating_sub(returned);
+        }
+        if state.now_ms <= horizon_ms() {
+            return state;
+        }
+        set_back(&mut state, now_ms);
+        let mut revived = state.clone();
+        self.revive_holds(&mut revived);
+        // Later changes, such as another inventory, may have left no room for them.
+        if Sale::restore(revived.clone()).is_ok() {
+            revived
+        } else {
+            state
+        }
+    }
+
+    /// Returns how many envelopes were missing.
+    fn put_back<'a>(
+        &self,
+        state: &mut SaleState,
+        envelopes: impl Iterator<Item = (u32, &'a Kept)>,
+    ) -> u32 {
+        let Some(vault) = &mut state.vault else {
+            return 0;
+        };
+        let master = vault
+            .kept
+            .iter()
+            .flatten()
+            .next()
+            .map(|it| it.envelope.master);
+        let mut count = 0;
+        for (number, kept) in envelopes.filter(|(number, _)| !self.requested.contains(number)) {
+            if let Some(slot @ None) = vault.kept.get_mut(number as usize)
+                && master.is_none_or(|master| master == kept.envelope.master)
+            {
+                (*slot, count) = (Some(kept.clone()), count + 1);
+            }
+        }
+        count
+    }
+
+    /// Brings back the holds that the jump ended, with their payments and contacts, if their seats are still available.
+    fn revive_holds(&self, state: &mut SaleState) {
+        let Some((jump_ms, before)) = &self.jump else {
+            return;
+        };
+        let awaited = before
+            .payments
+            .iter()
+            .filter(|it| it.stage == Stage::Awaiting);
+        let awaited = BTreeMap::from_iter(awaited.map(|it| (it.hold, it)));
+        let mut payments = BTreeMap::from_iter(state.payments.drain(..).map(|it| (it.order, it)));
+        let sold = BTreeSet::from_iter(state.orders.iter().map(|order| order.hold));
+        let mut revived = BTreeSet::new();
+        for hold in &before.holds {
+            let payment = awaited.get(&hold.id).copied();
+            let has_money = payment.is_some_and(|then| {
+                payments
+                    .get(&then.order)
+                    .is_some_and(|now| now.charges != then.charges)
+            });
+            if (state.now_ms + 1..=*jump_ms).contains(&hold.deadline_ms)
+                && !has_money
+                && !sold.contains(&hold.id)
+                && hold
+                    .seats
+                    .as_slice()
+                    .iter()
+                    .all(|run| is_available(state, run))
+            {
+                state.holds.push(hold.clone());
+                payments.extend(payment.map(|it| (it.order, it.clone())));
+                revived.insert(hold.id);
+            }
+        }
+        state.payments = payments.into_values().collect();
+        state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+        state.ended.retain(|it| !revived.contains(&it.hold));
+        let prices = before
+            .prices
+            .of_holds
+            .iter()
+            .filter(|(id, _)| revived.contains(id));
+        state.prices.of_holds.extend(prices.cloned());
+        state.prices.of_holds.sort_by_key(|(id, _)| *id);
+        let envelopes = (0..).zip(before.vault.iter().flat_map(|it| &it.kept));
+        let envelopes = envelopes.filter_map(|(number, kept)| Some((number, kept.as_ref()?)));
+        let contacts = envelopes.filter(|(_, kept)| {
+            matches!(kept.origin, Origin::Checkout { hold: Some(hold), .. } if revived.contains(&hold))
+        });
+        self.put_back(state, contacts);
+        redraw(state);
+    }
+}
+
+fn is_available(state: &SaleState, run: &SeatRun) -> bool {
+    match &state.planes[usize::from(run.section)] {
+        SectionPlanes::General {
+            capacity,
+            held,
+            sold,
+        } => held + sold + u32::from(run.count) <= *capacity,
+        SectionPlanes::Seated {
+            held,
+            sold,
+            blocked,
+            ..
+        } => (run.first as usize..).take(run.count.into()).all(|seat| {
+            (held[seat / 64] | sold[seat / 64] | blocked[seat / 64]) >> (seat % 64) & 1 == 0
+        }),
+    }
+}
+
+/// Sets an event's clock back, together with the times that later decisions depend on.
+fn set_back(state: &mut SaleState, now_ms: u64) {
+    let clamp = |at_ms: &mut u64| *at_ms = now_ms.min(*at_ms);
+    state.now_ms = now_ms;
+    for hold in &mut state.holds {
+        if hold.deadline_ms != PINNED_MS {
+            hold.deadline_ms -= hold.placed_at_ms.saturating_sub(now_ms);
+        }
+        clamp(&mut hold.placed_at_ms);
+    }
+    state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+    for success in &mut state.successes {
+        let early_ms = success.at_ms.saturating_sub(now_ms);
+        success.done.deadline_ms = success.done.deadline_ms.saturating_sub(early_ms);
+        clamp(&mut success.at_ms);
+    }
+    state
+        .watermarks
+        .iter_mut()
+        .for_each(|it| clamp(&mut it.made_at_ms));
+    state
+        .orders
+        .iter_mut()
+        .for_each(|it| clamp(&mut it.placed_at_ms));
+    state
+        .payments
+        .iter_mut()
+        .for_each(|it| clamp(&mut it.asked_at_ms));
+    state.trail.iter_mut().for_each(|it| clamp(&mut it.at_ms));
+    for kept in state.vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
+        clamp(&mut kept.at_ms);
+        clamp(&mut kept.missed_ms);
+    }
+    // The wrong time has opened the waiting room, and its draw cannot be taken back.
+    let is_early = state
+        .room
+        .as_ref()
+        .is_some_and(|room| room.plan.open_at_ms > now_ms);
+    if is_early && state.phase == Phase::Open {
+        state.phase = Phase::Paused;
+    }
+    let Some(office) = &mut state.office else {
+        return;
+    };
+    clamp(&mut office.desk.waitlist_next_ms);
+    office.desk.closed_ms.retain(|at_ms| *at_ms <= now_ms);
+    office
+        .postings
+        .iter_mut()
+        .for_each(|it| clamp(&mut it.at_ms));
+    office.news.iter_mut().for_each(|it| clamp(&mut it.at_ms));
+    for position in &mut office.desk.positions {
+        position
+            .retrying
+            .iter_mut()
+            .for_each(|it| clamp(&mut it.due_ms));
+    }
+    for (_, ticket) in &mut office.stubs {
+        clamp(&mut ticket.reissued_ms);
+        ticket.scans.iter_mut().for_each(|it| clamp(&mut it.at_ms));
+    }
+}
+
+/// Also drops the seals of the logs whose names have these prefixes. The next checkpoint seals them again.
+fn set_back_audit_log(trail: &mut Trail, rewritten: &[String], now_ms: u64) -> anyhow::Result<()> {
+    let is_stale = |seal: &log::Seal| {
+        rewritten
+            .iter()
+            .any(|prefix| seal.trail.starts_with(prefix))
+    };
+    let records = trail
+        .iter()
+        .filter(|it| !it.seal.as_ref().is_some_and(is_stale));
+    let records = records.map(|it| log::AuditRecord {
+        at_ms: it.at_ms.min(now_ms),
+        ..it.clone()
+    });
+    let stored = log::AuditSnapshot {
+        records: records.collect(),
+        secret: trail.secret().map(Vec::from).unwrap_or_default().into(),
+    };
+    *trail = Trail::decode(stored.encode_to_vec().into())?;
+    Ok(())
+}
