@@ -30,7 +30,8 @@ spec:
         - name: restore
           image: onsale:0.4.0
           # Set --from to the location of the old backup.
-          args: [restore, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
+          args:
+            [restore, --in-place, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

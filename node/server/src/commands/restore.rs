@@ -1,12 +1,15 @@
 //! `onsale restore`: makes one node's data directory from a backup.
 
-use std::path::PathBuf;
+use std::fs;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use anyhow::{Context as _, ensure};
 use cluster::map::{NodeEntry, NodeState};
 use onsale_backup::playback::block_on;
-use onsale_backup::restore::{Options, restore};
-use onsale_backup::{now_ms, print, restore_point};
+use onsale_backup::restore::{Options, Outcome, restore_in_detail};
+use onsale_backup::{Backup, Store, in_place, now_ms, print, restore_point};
 
 use super::backup_source::Source;
 use crate::config::Config;
@@ -23,8 +26,17 @@ pub struct Args {
     /// Restore a copy for testing and leave the original cluster running. Never sell from such a copy.
     #[arg(long)]
     pub no_fence: bool,
-    /// The data directory to create, which must be empty or absent. It is for the node in --config, or by default for
-    /// the original cluster's first node.
+    /// Restore a stopped cluster by running the same command on each node. It moves the old data aside, and restores the
+    /// first active node. The others rejoin and are promoted when they start.
+    #[arg(long, requires = "config", conflicts_with = "no_fence")]
+    pub in_place: bool,
+    /// An empty location for the restored cluster's backup. It replaces backup.to in the configuration file.
+    #[arg(long, value_name = "BACKUP", requires = "in_place", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub backup_to: Option<String>,
+    #[command(flatten)]
+    pub master_key: super::key_test::KeyFile,
+    /// The data directory, which must be empty or absent without --in-place. It is for the node in --config, or by
+    /// default for the original cluster's first node.
     #[arg(value_name = "DIR")]
     pub folder: PathBuf,
 }
@@ -46,9 +58,137 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             http_address: node.http_address.clone(),
             state: NodeState::Active,
         }),
-        segment_mib: config.unwrap_or_default().log.segment_mib,
+        segment_mib: config.clone().unwrap_or_default().log.segment_mib,
         fences: !args.no_fence,
     };
-    print(block_on(restore(&backup, &options, &args.folder))?)?;
+    let outcome = match (&config, &args.source.config) {
+        (Some(config), Some(file)) if args.in_place => {
+            replace(&args, &backup, &options, config, file)?
+        }
+        _ => Some(block_on(restore_in_detail(
+            &backup,
+            &options,
+            &args.folder,
+        ))?),
+    };
+    if let Some(outcome) = outcome {
+        print(&outcome)?;
+        args.master_key
+            .after_restore(config.as_ref(), &outcome.encrypted)?;
+    }
     print(format_args!("took {:.1} s", begun.elapsed().as_secs_f64()))
+}
+
+/// Restores in place. Returns `None` on a node that joins the restored one.
+fn replace(
+    args: &Args,
+    backup: &Backup,
+    options: &Options,
+    config: &Config,
+    file: &Path,
+) -> anyhow::Result<Option<Outcome>> {
+    let resolve = |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path));
+    ensure!(
+        resolve(&args.folder)? == resolve(&config.node.data_dir)?,
+        "--in-place replaces the node's own data. Pass its node.data_dir, {}",
+        config.node.data_dir.display()
+    );
+    let mut next = config.backup.clone();
+    next.to = args.backup_to.clone().unwrap_or(next.to);
+    let from = args.source.from.as_ref().unwrap_or(&config.backup.to);
+    ensure!(
+        Path::new(&next.to) != Path::new(from),
+        "the restored cluster cannot back up to {from}, which it is restored from. Nothing was changed. \
+         Pass the old location with --from, and an empty one with --backup-to"
+    );
+    let cannot_edit = || {
+        format!(
+            "cannot change backup.to in {}. Set it yourself, and pass the old location with --from",
+            file.display()
+        )
+    };
+    // Opened now, so that a read-only file is found before anything changes.
+    let edit = (next.to != config.backup.to).then(|| {
+        let text = with_backup_to(&fs::read_to_string(file)?, &next.to)?;
+        anyhow::Ok((text, fs::OpenOptions::new().write(true).open(file)?))
+    });
+    let edit = edit.transpose().with_context(cannot_edit)?;
+    next.check(&config.node.data_dir)
+        .map_err(|(key, why)| anyhow::anyhow!("{key} {why}"))?;
+    let store = Store::configured(&next)?;
+
+    let first = in_place::first_node(backup)?;
+    let (set_aside, outcome) = if first.id == config.node.id {
+        let outcome = block_on(in_place::restore(backup, options, &args.folder, store))?;
+        (outcome.set_aside.clone(), Some(outcome))
+    } else {
+        let knows_first = config.cluster.founders.iter().any(|it| it.id == first.id);
+        ensure!(
+            knows_first || !config.cluster.join.is_empty(),
+            "this node would not find the restored node {}. Nothing was changed. Remove cluster.founders, \
+             and set cluster.join = {:?}",
+            first.id,
+            first.http_address
+        );
+        let set_aside = in_place::vacate(&args.folder)?;
+        print(format_args!(
+            "node {} gets the restored data, and this node will join it. Start the nodes once this command \
+             has run on all of them",
+            first.id
+        ))?;
+        (set_aside, None)
+    };
+    if let Some(old) = set_aside {
+        print(format_args!("the old data is in {}", old.display()))?;
+    }
+    if let Some((text, mut opened)) = edit {
+        let written = opened
+            .write_all(text.as_bytes())
+            .and_then(|()| opened.set_len(text.len() as u64));
+        written
+            .and_then(|()| opened.sync_all())
+            .with_context(cannot_edit)?;
+        print(format_args!(
+            "backup.to is now {} instead of {}",
+            next.to, config.backup.to
+        ))?;
+    }
+    Ok(outcome)
+}
+
+/// Replaces `backup.to` in a configuration file, and keeps the rest of its text.
+fn with_backup_to(text: &str, to: &str) -> anyhow::Result<String> {
+    #[derive(serde::Deserialize)]
+    struct File {
+        backup: Section,
+    }
+    #[derive(serde::Deserialize)]
+    struct Section {
+        to: toml::Spanned<String>,
+    }
+    // The parser's error would quote the file, which has secrets.
+    let file: File = toml::from_str(text)
+        .ok()
+        .context("the file does not set it")?;
+    let mut text = text.to_owned();
+    text.replace_range(file.backup.to.span(), &toml::Value::from(to).to_string());
+    Ok(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_backup_to_changes_in_the_file() {
+        for form in [
+            "# to = 'old'\n[backup]\nto = ? # é\nkeep_days = 3",
+            "backup.to = ?",
+            "backup = { to = ? }",
+        ] {
+            let changed = with_backup_to(&form.replace('?', "'old'"), "s3://b/new").unwrap();
+            assert_eq!(changed, form.replace('?', "\"s3://b/new\""));
+        }
+        assert!(with_backup_to("[backup]", "new").is_err());
+    }
 }

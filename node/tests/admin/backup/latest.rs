@@ -58,3 +58,62 @@ fn latest_state_comes_back_without_manual_steps() {
         (!ctl(&new, &["nodes", "list"]).ok()?.contains("Redundancy")).then_some(())
     });
 }
+
+#[test]
+fn restore_in_place_needs_one_command_on_each_node() {
+    let store = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| store.path().join(name));
+    let config = backed_up_to(&before);
+    let mut local = crate::nodes::start(3, config.clone());
+    let event = open_event(&local);
+    sell(&local, event, 0);
+    until_covered(&config);
+    let folders = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
+    let restore = |folder: &Path, flags: &[&str]| {
+        let file = folder.with_extension("toml");
+        onsale(
+            &[
+                &[
+                    "restore",
+                    "--in-place",
+                    "--config",
+                    text(&file),
+                    text(folder),
+                ],
+                flags,
+            ]
+            .concat(),
+        )
+    };
+    let flags = ["--backup-to", text(&after)];
+    for folder in &folders {
+        must_say(&restore(folder, &flags).unwrap_err(), "Stop the node first");
+    }
+    (0..3).for_each(|node| local.kill(node));
+    must_say(&restore(&folders[0], &[]).unwrap_err(), "--backup-to");
+    let too_early = [&flags[..], &["--at", "2001-01-01T00:00Z"]].concat();
+    must_say(
+        &restore(&folders[0], &too_early).unwrap_err(),
+        "the backup covers",
+    );
+    for folder in &folders {
+        for item in std::fs::read_dir(folder).unwrap() {
+            let name = item.unwrap().file_name().into_string().unwrap();
+            let is_declared = onsale_backup::in_place::DATA_FILES.contains(&name.as_str());
+            assert!(
+                is_declared,
+                "declare in DATA_FILES what a restore does with {name}"
+            );
+        }
+        must_say(&restore(folder, &flags).unwrap(), "the old data is in");
+    }
+
+    (0..3).for_each(|node| local.restart(node).unwrap());
+    until("three nodes vote in every group", || {
+        let groups = local.api().groups().ok()?;
+        (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
+    });
+    sell(&local, event, 1);
+    assert_eq!(sold(&local, event), 2);
+    until_covered(&backed_up_to(&after));
+}
