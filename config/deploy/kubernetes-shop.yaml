@@ -52,6 +52,7 @@ spec:
           ports:
             - {name: http, containerPort: 7600}
             - {name: metrics, containerPort: 7690}
+          # Not /healthz/sales: a Service cannot fall back to pods that are not ready.
           readinessProbe:
             httpGet: {port: http, path: /healthz}
           lifecycle:

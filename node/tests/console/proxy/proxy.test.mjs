@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 
 import { checkOut, pay, press, require } from "../../shop/harness.mjs";
 import { each, Node, PATIENCE_MS, read, until } from "../node.mjs";
-import { edit, haproxy, nginx, NODE, OFFICE, onsale, PLAIN, SHOP, status } from "./servers.mjs";
+import { edit, haproxy, nginx, NODE, OFFICE, onsale, PLAIN, SHOP, shop, status } from "./servers.mjs";
 
 const [NGINX, HAPROXY] = ["nginx.conf", "haproxy.cfg"].map((name) => read(`config/deploy/${name}`));
 const example = (language) => read("docs/how-to/reverse-proxy.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
@@ -80,6 +80,34 @@ const useShop = () => visit(SHOP, async (page) => {
   await pay(page);
   await page.waitForSelector(".ticket .qr");
 });
+
+for (const [start, site] of [[nginx, NGINX], [haproxy, HAPROXY]]) {
+  test(`${start.name} prefers the shops that can sell, and falls back to all`, async (t) => {
+    const [keys, shops] = [[], []];
+    for (const at of [0, 1]) {
+      keys.push(await node.call("POST", "/v1/keys", { partner_id: 60000 }));
+      shops.push(await shop(keys[at].key));
+      t.after(shops[at].stop);
+    }
+    const servers = (line) => [`#${line}`, ...shops.map(({ address }, at) => line.replace("127.0.0.1:7600", address).replace("node1", `shop${at}`))].join("\n");
+    t.after((await start(edit(site, [/^.*:7600.*/gm, servers]))).stop);
+
+    const handled = () => Promise.all(shops.map(async ({ metrics }) => Number(/"\/sign-out",status="3xx"\} (\d+)/.exec(await (await fetch(metrics)).text())?.[1] ?? 0)));
+    const formsReach = (...expected) => until(`the shops handle ${expected} forms`, async () => {
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      const earlier = await handled();
+      for (let sent = 0; sent < 4; sent++) assert.equal(await status(`${SHOP}/en/sign-out`, { method: "POST", body: "a=1" }), 303);
+      return (await handled()).every((count, at) => count - earlier[at] === expected[at]);
+    });
+    await formsReach(2, 2);
+    await node.call("DELETE", `/v1/keys/${keys[0].key_id}`);
+    await formsReach(0, 4);
+    assert.equal(await status(`${SHOP}/healthz/sales`), 200);
+    await node.call("DELETE", `/v1/keys/${keys[1].key_id}`);
+    await formsReach(2, 2);
+    assert.equal(await status(`${SHOP}/healthz/sales`), 503);
+  });
+}
 
 for (const [at, { name, start, path = "", isDocumented }] of SETUPS.entries()) {
   test(name, async (t) => {

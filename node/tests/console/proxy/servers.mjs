@@ -72,6 +72,14 @@ export function onsale() {
   return start(ONSALE, ["serve", "--config", "onsale.toml"], (output) => output.includes("onsale: open "));
 }
 
+/** Starts a separate shop instance. */
+export async function shop(key) {
+  const [address, metrics] = await freeAddresses(2);
+  const options = ["--nodes", partner, "--listen", address, "--metrics-listen", metrics, "--key", key, "--secrets", randomBytes(32).toString("hex")];
+  const canSell = () => fetch(`http://${address}/healthz/sales`).then(({ ok }) => ok, () => false);
+  return { ...(await start(ONSALE, ["shop", ...options], canSell)), address, metrics: `http://${metrics}/metrics` };
+}
+
 export async function nginx(site) {
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${directory}/${name};`).join("\n");
   write("nginx.conf", edit(debian("etc/nginx/nginx.conf"), ["include /etc/nginx/conf.d/*.conf;", () => `${temporary}\n${local(site)}`],
