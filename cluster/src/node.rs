@@ -16,6 +16,7 @@ mod history;
 mod level;
 mod maintenance;
 mod members;
+mod problem_reports;
 mod reachability;
 mod recollection;
 mod reconcile;
@@ -91,6 +92,7 @@ pub(crate) struct Inner {
     changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
     usage: Mutex<Vec<proto::cluster::v1::Usage>>,
+    problems: Mutex<Option<proto::cluster::v1::ProblemReport>>,
     check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
     miscalled: Arc<Miscalled>,

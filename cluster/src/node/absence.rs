@@ -81,6 +81,7 @@ impl Inner {
             zone: self.config.zone.clone(),
             silent: self.gossip.silent_peers().into_iter().collect(),
             committed: self.committed_here(),
+            problems: self.problems.lock().ok().and_then(|it| it.clone()),
             usage: self.usage.lock().map(|it| it.clone()).unwrap_or_default(),
         }
     }

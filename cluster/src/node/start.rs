@@ -221,6 +221,7 @@ async fn start_inner<R: AsyncRuntime>(
         snapshots,
         lingering: Default::default(),
         usage: Default::default(),
+        problems: Default::default(),
         replicas: Arc::default(),
         peers,
         published,

@@ -1,0 +1,32 @@
+//! Carries each node's report of its problems with gossip, which needs neither a quorum nor disk space.
+
+use std::collections::BTreeMap;
+use std::sync::PoisonError;
+
+use proto::cluster::v1::ProblemReport;
+
+use super::Cluster;
+use crate::types::NodeId;
+
+impl Cluster {
+    /// Changes the report that this node gives its peers.
+    #[doc(hidden)]
+    pub fn update_problem_report(&self, update: impl FnOnce(&mut ProblemReport)) {
+        let report = self.inner.problems.lock();
+        let mut report = report.unwrap_or_else(PoisonError::into_inner);
+        update(report.get_or_insert_default());
+    }
+
+    /// Returns the reports of this node and of the peers heard recently. Versions before 0.4 send none.
+    #[doc(hidden)]
+    pub fn problem_reports(&self) -> BTreeMap<NodeId, ProblemReport> {
+        let own = self.inner.problems.lock().ok().and_then(|it| it.clone());
+        let alive = self.inner.alive();
+        let outlooks = self.inner.gossip.outlooks().into_iter();
+        outlooks
+            .filter(|(node, _)| alive.contains(node))
+            .filter_map(|(node, (_, outlook))| Some((node, outlook.problems?)))
+            .chain(own.map(|report| (self.node_id(), report)))
+            .collect()
+    }
+}
