@@ -4,6 +4,7 @@
 mod budget;
 pub mod built_in;
 mod config;
+mod failures;
 pub mod page;
 mod real;
 mod refunds;
@@ -142,6 +143,17 @@ impl Provider {
     /// Returns whether an operator has opened its breaker: no payment is to begin there.
     pub fn is_held_off(&self) -> bool {
         self.breaker.standing() == BreakerStanding::HeldOpen
+    }
+
+    /// Returns whether the provider does not respond, or does not let buyers start to pay.
+    #[doc(hidden)]
+    pub fn is_failing(&self) -> bool {
+        let refuses = |real: &Arc<Real>| real.failed_starts.is_failing(Instant::now());
+        match self.breaker.standing() {
+            BreakerStanding::Open | BreakerStanding::HalfOpen => true,
+            BreakerStanding::Closed => self.real().is_some_and(refuses),
+            BreakerStanding::HeldOpen => false,
+        }
     }
 
     /// Reads the keys of its account, if it has one.

@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::ProviderConfig;
 use super::budget::{Budget, Priority};
+use super::failures::FailedStarts;
 use super::wire::{Https, PATIENCE, exhausted, is_up, watched};
 
 /// Steps under way at once, by priority. Callbacks have turns of their own, for anybody can send one.
@@ -30,6 +31,7 @@ pub struct Real {
     budget: Arc<Budget>,
     steps: [Arc<Semaphore>; 3],
     callbacks: Arc<Semaphore>,
+    pub(super) failed_starts: FailedStarts,
     /// For steps. Callbacks are always heard.
     breaker: Breaker,
 }
@@ -56,6 +58,7 @@ impl Real {
             budget: Arc::clone(budget),
             steps: STEPS_MAX.map(|most| Arc::new(Semaphore::new(most))),
             callbacks: Arc::new(Semaphore::new(CALLBACKS_MAX)),
+            failed_starts: FailedStarts::default(),
             breaker: breaker.clone(),
         })
     }
@@ -133,10 +136,11 @@ impl Real {
         until_s: u64,
         purchase: Purchase,
     ) -> Result<Begun, Failure> {
-        self.step(Priority::Buyer, move |account| {
-            account.begin_for(&terms, until_s, &purchase)
-        })
-        .await
+        let begin = move |account: &dyn Account| account.begin_for(&terms, until_s, &purchase);
+        let begun = self.step(Priority::Buyer, begin).await;
+        let failure = begun.as_ref().err();
+        self.failed_starts.record(failure, Instant::now());
+        begun
     }
 
     /// Checks the credentials, whatever the breaker says.

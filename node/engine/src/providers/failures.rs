@@ -1,0 +1,50 @@
+//! Notices an account at which buyers cannot start to pay. Its breaker does not, because a refused key is a response.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use payments::account::Failure;
+use tokio::time::Instant;
+
+/// One failure can be the fault of one payment.
+const FAILURES_MIN: u32 = 2;
+/// A small venue may have no buyer for hours, which does not show that its account works again.
+const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
+
+/// The number of consecutive payments that could not be started, and the time of the last.
+#[derive(Default)]
+pub(super) struct FailedStarts(Mutex<Option<(u32, Instant)>>);
+
+impl FailedStarts {
+    pub(super) fn record(&self, failure: Option<&Failure>, now: Instant) {
+        let mut run = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match failure {
+            None => *run = None,
+            Some(Failure::Limited(_) | Failure::BegunElsewhere) => {}
+            Some(_) => *run = Some((run.map_or(1, |(count, _)| count.saturating_add(1)), now)),
+        }
+    }
+
+    pub(super) fn is_failing(&self, now: Instant) -> bool {
+        let run = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        run.is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < REMEMBERED)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn account_fails_from_the_second_refusal_until_a_payment_starts() {
+        let (starts, now) = (FailedStarts::default(), Instant::now());
+        let expired = Failure::Blocked("the key has expired".into());
+        starts.record(Some(&expired), now);
+        starts.record(Some(&Failure::Limited(String::new())), now);
+        assert!(!starts.is_failing(now));
+        starts.record(Some(&expired), now);
+        assert!(starts.is_failing(now) && !starts.is_failing(now + REMEMBERED));
+        starts.record(None, now);
+        assert!(!starts.is_failing(now));
+    }
+}
