@@ -26,6 +26,7 @@ mod moves;
 mod offer;
 mod payments;
 mod prices;
+mod problems;
 mod profile;
 mod promo_codes;
 mod refusals;

@@ -48,6 +48,8 @@ mod policy;
 mod price_preview;
 mod prices;
 mod privacy;
+#[doc(hidden)]
+pub mod problems;
 mod profile;
 mod promo_codes;
 mod reads;
@@ -191,6 +193,7 @@ pub struct Admin {
     rehearsals: Shares,
     shop_links: std::sync::OnceLock<ShopLinks>,
     staff_emails: locks::Locks<String>,
+    problems: problems::State,
     /// Each preview of emails and each test message occupies a blocking thread.
     previews: Arc<Semaphore>,
     test_messages: Arc<Semaphore>,
@@ -234,6 +237,7 @@ impl Admin {
             names: Default::default(),
             shop_links: Default::default(),
             staff_emails: Default::default(),
+            problems: Default::default(),
             venues: Default::default(),
             catalogue: Default::default(),
             first_link: Default::default(),

@@ -21,6 +21,8 @@ pub mod master_key;
 pub mod operation;
 pub mod pairing;
 pub mod performance;
+#[doc(hidden)]
+pub mod platform_problems;
 pub mod price_list;
 pub mod price_preview;
 pub mod prices;

@@ -2,9 +2,10 @@
 
 use actix_web::HttpResponse;
 use onsale_api::listing::Listing;
+use onsale_api::platform_problems::AttentionWithProblems;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, CatalogueQuery};
-use onsale_api::responses::{Attention, CataloguePage};
+use onsale_api::responses::CataloguePage;
 use onsale_auth::role::Right::*;
 
 use crate::call::Call;
@@ -25,7 +26,7 @@ pub fn rows(rows: &mut RouteTable) {
         .takes::<Listing>().answers::<Listing>()
         .says("Replaces an event's texts, media links and time zone.");
     rows.get("/v1/attention", needs(ReadEvents).by_organiser(), attention)
-        .answers::<Attention>()
+        .answers::<AttentionWithProblems>()
         .says("Lists the issues that need attention and that the caller's role may see.");
 }
 
@@ -52,6 +53,14 @@ async fn put(call: Call) -> Response {
 
 async fn attention(call: Call) -> Response {
     let by = call.operator()?;
-    call.answer(move |admin| async move { Ok(admin.attention(&by).await) })
-        .await
+    call.answer(move |admin| async move {
+        let events = admin.attention(&by).await;
+        let problems = if by.organiser.is_none() && by.role.may(ReadNodes) {
+            admin.list_problems("").problems
+        } else {
+            Vec::new()
+        };
+        Ok(AttentionWithProblems { events, problems })
+    })
+    .await
 }

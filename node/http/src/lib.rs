@@ -47,6 +47,7 @@ mod payments;
 mod policy;
 mod prices;
 mod privacy;
+mod problems;
 mod profile;
 mod promo_codes;
 mod proxy;

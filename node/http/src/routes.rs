@@ -75,6 +75,7 @@ pub(crate) fn rows() -> RouteTable {
     rows.part("Access", crate::sso::rows);
     rows.part("Cluster", nodes::rows);
     rows.part("Cluster", crate::clock::rows);
+    rows.part("Cluster", crate::problems::rows);
     rows.part("Cluster", standby::rows);
     rows.part("Cluster", upgrade::rows);
     rows.part("Cluster", crate::master_key::rows);

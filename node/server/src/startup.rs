@@ -255,6 +255,7 @@ impl Running {
             hops(&components, tls.as_ref()),
             registry.clone(),
         )?;
+        admin.watch_problems(problem_settings(&config, &registry)?);
         say_where(&config);
         let host = embedded::Node {
             admin: Arc::clone(&admin),
@@ -278,6 +279,21 @@ impl Running {
             shipping,
         })
     }
+}
+
+fn problem_settings(
+    config: &Config,
+    registry: &Registry,
+) -> anyhow::Result<onsale_admin::problems::Settings> {
+    let variable = |name: &str| std::env::var(name).unwrap_or_default();
+    let recipients = variable("ONSALE_PROBLEM_EMAILS").parse();
+    Ok(onsale_admin::problems::Settings {
+        registry: registry.clone(),
+        has_backup: config.backup.is_on(),
+        recipients: recipients.map_err(|why: String| anyhow!("ONSALE_PROBLEM_EMAILS: {why}"))?,
+        language: variable("ONSALE_PROBLEM_LANGUAGE"),
+        file: config.node.data_dir.join("problem-emails"),
+    })
 }
 
 fn warn_without_email(config: &post::Config) {

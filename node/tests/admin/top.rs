@@ -38,9 +38,16 @@ fn the_board_shows_nodes_and_events_and_names_a_node_that_is_gone() {
         create.send_to(&cluster.nodes()[0].http_address).json()["event_id"].as_u64()
     });
     cluster.api().command(event, "open").expect("opens");
-    let board = until("all is well", || {
+    let board = until("only the backup is missing", || {
         let board: Value = serde_json::from_str(&top(&cluster, &["--json"]).ok()?).expect("JSON");
-        let is_well = board["attention"].as_array()?.is_empty();
+        let lines = board["attention"]
+            .as_array()?
+            .iter()
+            .filter_map(|it| it.as_str()?.split('.').next());
+        // The free space is that of the machine which runs the tests.
+        let is_well = lines
+            .filter(|it| *it != "A disk is nearly full")
+            .eq(["There is no backup"]);
         (is_well && board["events"][0]["orders_per_s"] == 0.0).then_some(board)
     });
     assert_eq!(board["events"][0]["phase"], "open", "{board}");

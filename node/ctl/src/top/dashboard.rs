@@ -86,6 +86,7 @@ impl Board {
         let mut attention = cluster_faults(now);
         attention.extend(controls(now));
         attention.extend(backup_lag(now));
+        attention.extend(platform_problems(now));
         for Event { entry, trouble, .. } in &now.events {
             let id = entry.event_id;
             attention.extend(trouble.iter().map(|why| format!("event {id}: {why}")));
@@ -157,6 +158,14 @@ pub fn cluster_faults(look: &Look) -> Vec<String> {
     let nodes = look.nodes.nodes.iter();
     let of_nodes = nodes.flat_map(|node| faults(node, look));
     of_nodes.chain(group_faults(&look.groups)).collect()
+}
+
+/// Names the console's problems, except those that this module finds itself, also on nodes of older versions.
+fn platform_problems(look: &Look) -> impl Iterator<Item = String> {
+    look.problems
+        .iter()
+        .filter(|it| !["disk_full", "node_down", "backup_behind"].contains(&it.kind.as_str()))
+        .map(|it| format!("{}. {} {}", it.title, it.cause, it.remedy))
 }
 
 /// Reports the largest lag that any node measures. It does not stop a rollout.
@@ -356,6 +365,7 @@ mod tests {
             .into(),
             events: Vec::new(),
             other_events: 0,
+            problems: Vec::new(),
         };
         let expected = [
             "node 1 is not ready",

@@ -6,6 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
+use onsale_api::platform_problems::{PlatformProblem, PlatformProblems};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, GroupList, NodeList, Queue};
 
@@ -33,6 +34,7 @@ pub struct Look {
     pub events: Vec<Event>,
     /// Events that are not closed and not shown.
     pub other_events: usize,
+    pub problems: Vec<PlatformProblem>,
 }
 
 pub struct Event {
@@ -98,6 +100,8 @@ impl Lookout {
             let events = events.into_iter().map(joined);
             (groups, metrics.collect(), events.collect())
         });
+        // Versions before 0.4 lack this route.
+        let listed: Option<PlatformProblems> = client.get_unless("UNKNOWN_PATH", "/v1/problems")?;
         Ok(Look {
             at,
             url: client.url().to_owned(),
@@ -106,6 +110,7 @@ impl Lookout {
             metrics,
             events,
             other_events,
+            problems: listed.map(|it| it.problems).unwrap_or_default(),
         })
     }
 

@@ -140,7 +140,8 @@ impl Language {
         self.phrases.get(key).map_or("", String::as_str)
     }
 
-    pub(super) fn has(&self, key: &str) -> bool {
+    #[doc(hidden)]
+    pub fn has(&self, key: &str) -> bool {
         self.phrases.contains_key(key)
     }
 

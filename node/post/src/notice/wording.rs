@@ -22,7 +22,7 @@ impl Wording {
     pub fn of(notice: &Notice) -> Wording {
         let (language, details) = (notice.phrases(), &notice.details);
         let occasion = occasion(notice);
-        let title = language.text(&format!("{occasion}.title")).to_owned();
+        let title = phrase(notice, &format!("{occasion}.title"));
         let subject = match language
             .list(&[&notice.event, &details.short_date])
             .as_str()
@@ -35,8 +35,8 @@ impl Wording {
             name => language.fill("layout.greeting", &[("name", name)]),
         };
         let key = format!("{occasion}.more");
-        let mut more = Vec::from_iter(language.has(&key).then(|| language.text(&key)));
-        more.extend(details.remarks.iter().map(String::as_str));
+        let mut more = Vec::from_iter(language.has(&key).then(|| phrase(notice, &key)));
+        more.extend(details.remarks.iter().cloned());
         let own_button = format!("{occasion}.button");
         let button = if language.has(&own_button) {
             own_button.as_str()
@@ -114,6 +114,15 @@ fn occasion(notice: &Notice) -> &'static str {
     }
 }
 
+/// Returns a phrase, which in an email to staff may use that email's values.
+fn phrase(notice: &Notice, key: &str) -> String {
+    let About::Staff { values, .. } = &notice.about else {
+        return notice.phrases().text(key).to_owned();
+    };
+    let values = values.iter().map(|(name, value)| (*name, value.as_str()));
+    notice.phrases().fill(key, &Vec::from_iter(values))
+}
+
 fn text(notice: &Notice, occasion: &str) -> String {
     let (language, key) = (notice.phrases(), format!("{occasion}.text"));
     let event = ("event", notice.event.as_str());
@@ -126,10 +135,7 @@ fn text(notice: &Notice, occasion: &str) -> String {
         About::Tickets { .. } | About::Cancelled | About::Test => plain(&key),
         About::SignIn { code } if code.is_empty() => plain(&key),
         About::SignIn { code } => with("sign_in.with_code", "code", code),
-        About::Staff { values, .. } => {
-            let values = values.iter().map(|(name, value)| (*name, value.as_str()));
-            language.fill(&key, &Vec::from_iter(values))
-        }
+        About::Staff { .. } => phrase(notice, &key),
         About::SlowPayment { amount, until, .. } => {
             language.fill(&key, &[event, ("amount", amount), ("time", until)])
         }

@@ -89,6 +89,24 @@ impl Dispatcher {
         self.destination(name, owner).ok()
     }
 
+    /// Names the mail servers at which this node's last attempts have failed. A refused address is no such failure.
+    pub(crate) fn failing_mail_servers(&self) -> Vec<String> {
+        let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        let stored = opened
+            .values()
+            .filter(|(server, _)| self.stored_server(&server.organiser).as_ref() == Some(server))
+            .map(|(server, destination)| match server.organiser.as_str() {
+                "" => (server.host.clone(), destination),
+                organiser => (format!("{} ({organiser})", server.host), destination),
+            });
+        let configured = self.destinations.values();
+        stored
+            .chain(configured.map(|it| (it.config.name.clone(), it)))
+            .filter(|(_, it)| it.config.carries == post::Carries::Mail && it.breaker.failures() > 1)
+            .map(|(name, _)| name)
+            .collect()
+    }
+
     pub(crate) fn staff_adapter(
         &self,
         organiser: &str,

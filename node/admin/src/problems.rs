@@ -1,0 +1,183 @@
+//! Lists the few problems that an operator must hear of without a monitoring system.
+//!
+//! ```text
+//! detect (this node) ──► gossip ──► the list (all nodes) ──┬─► the console and `ctl top`
+//!                                                          └─► schedule ──► emails
+//! ```
+//!
+//! Nothing here writes to the log or is timed by the wall clock, because either may be the problem.
+
+mod detect;
+mod emails;
+mod schedule;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use onsale_api::platform_problems::{PlatformProblem, PlatformProblems};
+use post::Language;
+use prometheus::Registry;
+use proto::cluster::v1::ProblemReport;
+use tokio::time::Instant;
+
+pub use self::emails::Recipients;
+use crate::Admin;
+
+const ROUND: Duration = Duration::from_secs(3);
+
+/// A kind of problem. Its texts are the table `problem_NAME` of the language files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Kind {
+    name: &'static str,
+    is_urgent: bool,
+}
+
+macro_rules! kinds {
+    ($($constant:ident $name:literal $is_urgent:literal,)+) => {
+        impl Kind {
+            $(const $constant: Kind = Kind { name: $name, is_urgent: $is_urgent };)+
+            const ALL: &[Kind] = &[$(Kind::$constant),+];
+        }
+    };
+}
+
+// Causes come before their effects.
+kinds! {
+    DISK_FULL "disk_full" true,
+    MASTER_KEY "master_key" true,
+    NODE_DOWN "node_down" true,
+    CLOCK_PROVISIONAL "clock_provisional" true,
+    CLOCK_WRONG "clock_wrong" true,
+    SHOP_CANNOT_SELL "shop_cannot_sell" true,
+    PAYMENTS_FAILING "payments_failing" true,
+    EMAIL_FAILING "email_failing" true,
+    BACKUP_BEHIND "backup_behind" true,
+    DISK_LOW "disk_low" false,
+    NO_BACKUP "no_backup" false,
+    BACKUP_UNTESTED "backup_untested" false,
+}
+
+pub struct Settings {
+    pub registry: Registry,
+    pub has_backup: bool,
+    pub recipients: Recipients,
+    /// The language of the emails.
+    pub language: String,
+    /// Remembers the emails across a restart.
+    pub file: PathBuf,
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    recipients: OnceLock<Recipients>,
+    email_error: Mutex<Option<(String, Instant)>>,
+}
+
+/// What all nodes report of one kind. Both sets are empty if nothing is wrong.
+#[derive(Default)]
+struct Found {
+    nodes: BTreeSet<u64>,
+    subjects: BTreeSet<String>,
+}
+
+impl Admin {
+    /// Starts the tasks that detect and email problems. They are separate, so a slow mail server hides nothing.
+    #[doc(hidden)]
+    pub fn watch_problems(self: &Arc<Self>, settings: Settings) {
+        self.problems.recipients.get_or_init(|| settings.recipients);
+        tokio::spawn(Arc::clone(self).detect_problems(settings.registry, settings.has_backup));
+        tokio::spawn(Arc::clone(self).email_problems(settings.language, settings.file));
+    }
+
+    #[doc(hidden)]
+    pub fn list_problems(&self, language: &str) -> PlatformProblems {
+        let language = self.parts.courier.stationery().languages.find(language);
+        let reports = self.parts.cluster.problem_reports();
+        let problems = Kind::ALL.iter().filter_map(|kind| {
+            let found = kind.find(&reports);
+            (!found.nodes.is_empty()).then(|| kind.describe(&found, language))
+        });
+        PlatformProblems {
+            problems: problems.collect(),
+            emails: self.problem_emails(),
+        }
+    }
+}
+
+impl Kind {
+    fn find(self, reports: &BTreeMap<u64, ProblemReport>) -> Found {
+        let mut found = Found::default();
+        for (node, report) in reports {
+            for finding in report.findings.iter().filter(|it| it.kind == self.name) {
+                found.nodes.insert(*node);
+                found.subjects.insert(finding.subject.clone());
+            }
+        }
+        found
+    }
+
+    fn describe(self, found: &Found, language: &Language) -> PlatformProblem {
+        let subjects = Vec::from_iter(found.subjects.iter().filter(|it| !it.is_empty()).cloned());
+        let nodes = name_nodes(
+            &Vec::from_iter(found.nodes.iter().map(u64::to_string)),
+            language,
+        );
+        let named = if self == Kind::NODE_DOWN {
+            name_nodes(&subjects, language)
+        } else if self == Kind::SHOP_CANNOT_SELL {
+            language.list(&Vec::from_iter(
+                subjects.iter().map(|it| explain_shop(it, language)),
+            ))
+        } else {
+            language.list(&subjects)
+        };
+        let values = [("nodes", nodes.as_str()), ("subjects", named.as_str())];
+        let text = |part: &str| language.fill(&format!("problem_{}.{part}", self.name), &values);
+        PlatformProblem {
+            kind: self.name.into(),
+            urgent: self.is_urgent,
+            nodes: found.nodes.iter().copied().collect(),
+            subjects,
+            title: text("title"),
+            cause: text("cause"),
+            remedy: text("remedy"),
+        }
+    }
+}
+
+fn name_nodes(ids: &[String], language: &Language) -> String {
+    let key = if ids.len() == 1 {
+        "problem.node"
+    } else {
+        "problem.nodes"
+    };
+    language.fill(key, &[("ids", &language.list(ids))])
+}
+
+fn explain_shop<'a>(reason: &str, language: &'a Language) -> &'a str {
+    let key = format!("problem_shop_cannot_sell.{reason}");
+    language.text(if language.has(&key) {
+        &key
+    } else {
+        "problem_shop_cannot_sell.other"
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_has_a_cause_and_a_remedy() {
+        let languages = post::Languages::default();
+        for kind in Kind::ALL {
+            let problem = kind.describe(&Found::default(), languages.find("en"));
+            assert!(
+                problem.cause.ends_with('.') && problem.remedy.ends_with('.'),
+                "{kind:?}"
+            );
+        }
+    }
+}

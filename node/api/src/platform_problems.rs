@@ -1,0 +1,56 @@
+//! The problems of the installation as a whole, such as a full disk.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::responses::Attention;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PlatformProblemQuery {
+    /// The language of the texts, such as `zh`. Defaults to English.
+    #[serde(default)]
+    pub language: String,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct PlatformProblems {
+    /// At most one of each kind, most urgent first.
+    pub problems: Vec<PlatformProblem>,
+    pub emails: ProblemEmails,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct PlatformProblem {
+    /// disk_full, master_key, node_down, clock_provisional, clock_wrong, shop_cannot_sell, payments_failing,
+    /// email_failing, backup_behind, disk_low, no_backup or backup_untested. Later versions may add kinds.
+    pub kind: String,
+    /// Whether something is failing now. Otherwise the problem is a risk.
+    pub urgent: bool,
+    /// The nodes that detect it.
+    pub nodes: Vec<u64>,
+    /// The IDs of the unreachable nodes, the failing payment accounts or mail servers, or why the shop cannot sell.
+    pub subjects: Vec<String>,
+    pub title: String,
+    pub cause: String,
+    pub remedy: String,
+}
+
+/// Whether the answering node can send emails about problems.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct ProblemEmails {
+    /// on, off, no_recipient, no_server or failing.
+    pub state: String,
+    pub recipients: Vec<String>,
+    /// The cause of the state `failing`.
+    pub error: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Attention")]
+pub struct AttentionWithProblems {
+    #[serde(flatten)]
+    pub events: Attention,
+    /// The list of `GET /v1/problems`. Empty unless the caller may read that route.
+    pub problems: Vec<PlatformProblem>,
+}

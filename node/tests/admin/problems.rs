@@ -1,0 +1,118 @@
+//! The platform's problems on real nodes: who sees them, and who gets the emails.
+
+use std::time::{Duration, Instant};
+
+use onsale::config::Config;
+use serde_json::{Value, json};
+use tools::local::Local;
+
+use crate::admin::ask::{Asked, until};
+use crate::nodes::start;
+use crate::smtp::Smtp;
+
+fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value {
+    let body = if body.is_null() {
+        String::new()
+    } else {
+        body.to_string()
+    };
+    let answer = Asked::by(local, method, path)
+        .body(&body)
+        .send_to(&local.nodes()[0].http_address);
+    assert!(answer.status < 300, "{path}: {}", answer.text());
+    answer.json()
+}
+
+/// Adds one member who gets the emails, and three who must not.
+fn add_team(local: &Local) {
+    for member in [
+        json!({ "log_in": "ops@example.org", "role": "operator" }),
+        json!({ "log_in": "audit@example.org", "role": "auditor" }),
+        json!({ "log_in": "opera@example.org", "role": "organiser", "organiser": "Opera" }),
+    ] {
+        call(local, "POST", "/v1/keys", &member);
+    }
+    call(
+        local,
+        "POST",
+        "/v1/team",
+        &json!({ "email": "invited@example.org", "roles": ["sre"] }),
+    );
+}
+
+#[test]
+fn operators_see_the_problems_of_all_nodes_even_without_a_quorum() {
+    let mut local = start(2, Config::default());
+    call(&local, "POST", "/v1/upgrade/finish", &Value::Null);
+    let list = |local: &Local| call(local, "GET", "/v1/problems?language=zh", &Value::Null);
+    let find = |local: &Local, kind: &str| {
+        list(local)["problems"]
+            .as_array()?
+            .iter()
+            .find(|it| it["kind"] == kind)
+            .cloned()
+    };
+    let problem = until("both nodes report", || {
+        find(&local, "no_backup").filter(|it| it["nodes"] == json!([1, 2]))
+    });
+    assert_eq!(problem["title"], "尚未设置备份");
+
+    assert_eq!(list(&local)["emails"]["state"], "no_recipient");
+    add_team(&local);
+    assert_eq!(list(&local)["emails"]["state"], "no_server");
+    call(
+        &local,
+        "PUT",
+        "/v1/mail-server?organiser=Opera",
+        &Smtp::start().settings(),
+    );
+    assert_eq!(
+        list(&local)["emails"],
+        json!({ "state": "on", "recipients": ["ops@example.org"], "error": null })
+    );
+
+    let other = call(
+        &local,
+        "POST",
+        "/v1/keys",
+        &json!({ "role": "auditor", "organiser": "Circus" }),
+    );
+    assert_eq!(list(&local)["emails"]["state"], "no_server");
+    let as_other = |path: &str| {
+        Asked::nobody("GET", path)
+            .header(
+                "authorization",
+                &format!("Bearer {}", other["key"].as_str().unwrap()),
+            )
+            .send_to(&local.nodes()[0].http_address)
+    };
+    assert_eq!(as_other("/v1/problems").status, 403);
+    assert_eq!(as_other("/v1/attention").json()["problems"], json!([]));
+    assert!(call(&local, "GET", "/v1/attention", &Value::Null)["problems"][0].is_object());
+
+    local.kill(1);
+    let problem = until("the node is missed", || find(&local, "node_down"));
+    assert_eq!(problem["subjects"], json!(["2"]));
+}
+
+#[test]
+#[ignore = "slow: a problem lasts two minutes before it is emailed"]
+fn lasting_problem_is_emailed_without_a_quorum() {
+    let (mut local, smtp) = (start(2, Config::default()), Smtp::start());
+    call(&local, "POST", "/v1/upgrade/finish", &Value::Null);
+    add_team(&local);
+    call(&local, "PUT", "/v1/mail-server", &smtp.settings());
+    local.kill(1);
+    let is_about_node =
+        |email: &String| email.contains("Subject: Onsale problem: A node is unreachable");
+    let deadline = Instant::now() + Duration::from_secs(240);
+    while !smtp.received().iter().any(is_about_node) {
+        assert!(Instant::now() < deadline, "no email has arrived");
+        std::thread::sleep(Duration::from_secs(1));
+    }
+    assert!(
+        smtp.received()
+            .iter()
+            .all(|it| it.contains("ops@example.org"))
+    );
+}
