@@ -10,6 +10,7 @@ import { icon } from "./icons.js";
 import { follow, staleNotice } from "./live.js";
 import { EVENT_PAGES, PAGES } from "./pages.js";
 import { signIn } from "./pages/sign-in.js";
+import { problemBanner } from "./problems.js";
 import { runShortcut } from "./shortcuts.js";
 import { dated, language, moment, t } from "./text.js";
 
@@ -47,7 +48,7 @@ async function start(known, why) {
   main.ariaBusy = null;
   if (!known) return void fill(document.body, h("header", {}, brand), fill(main, signIn(start, why)), h("footer", {}, preferences()), notices);
   const signOut = () => send("DELETE", "/v1/session").then(() => start(null));
-  fill(document.body, button(t("skip"), () => main.focus(), "skip"), sidebar(known, may, signOut), staleNotice, fill(main), notices);
+  fill(document.body, button(t("skip"), () => main.focus(), "skip"), sidebar(known, may, signOut), staleNotice, may("nodes:read") && problemBanner(), fill(main), notices);
   open();
 }
 

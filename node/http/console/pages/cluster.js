@@ -5,6 +5,7 @@ import { action, ask, notify, submit } from "../ask.js";
 import { panel } from "../components.js";
 import { bar, button, card, field, h, quiet, refill, select } from "../dom.js";
 import { repeat } from "../live.js";
+import { problemList } from "../problems.js";
 import { table } from "../table.js";
 import { number, t, word } from "../text.js";
 
@@ -18,7 +19,8 @@ async function affectedEvents() {
 }
 
 /** @param {Page} page */
-export async function open({ signal, may }) {
+export async function open(page) {
+  const { signal, may } = page;
   const [nodesPart, groupsPart, upgradePart] = [h("div", { class: "live" }), h("div", { class: "live" }), h("div")];
   const manages = may("nodes:manage");
   const done = () => (notify(t("done")), look().catch(() => {}));
@@ -64,5 +66,5 @@ export async function open({ signal, may }) {
     refill(upgradePart, isUnfinished, () => isUnfinished && card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))));
   }
   await repeat(signal, 2000, look);
-  return [upgradePart, panel({ title: t("nodes"), icon: "server" }, nodesPart), panel({ title: t("groups"), icon: "copy" }, groupsPart)];
+  return [await problemList(page, true), upgradePart, panel({ title: t("nodes"), icon: "server" }, nodesPart), panel({ title: t("groups"), icon: "copy" }, groupsPart)];
 }

@@ -8,6 +8,7 @@ import { h, link, quiet, refill, svg } from "../dom.js";
 import { bySeries, eventList } from "../event-list.js";
 import { icon } from "../icons.js";
 import { repeat } from "../live.js";
+import { problemList } from "../problems.js";
 import { revenue } from "../revenue.js";
 import { dated, t } from "../text.js";
 import { newEventLink } from "./catalogue.js";
@@ -18,17 +19,13 @@ const ROWS_MAX = 6;
 const DEALT_WITH = { unmatched_money: "/payments", refunds_owed: "/payments", unpaid_debts: "/reports?report=settlement",
   unusual_orders: "/orders", post_set_aside: "/orders", room_shut: "/queue" };
 
-/** @param {Api["Attention"]} attention @param {Api["NodeView"][]} nodes */
-function matters({ matters, matters_in_all, events_elsewhere }, nodes) {
+/** @param {Api["Attention"]} attention */
+function matters({ matters, matters_in_all, events_elsewhere }) {
   /** @param {string} what @param {string} where @param {string} href */
   const item = (what, where, href) =>
     h("li", {}, link([icon("alert"), h("span", { class: "grow" }, h("b", {}, what), h("small", {}, where)), icon("right")], href));
-  const lost = nodes.filter((node) => node.lost_folder || !node.knows_log_level);
-  const items = [
-    ...lost.map((node) => item(t("matter.node", { node: String(node.node_id) }), t("page.cluster"), "#/cluster")),
-    ...matters.map(({ what, count, event_id, name, starts_at }) =>
-      item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`)),
-  ];
+  const items = matters.map(({ what, count, event_id, name, starts_at }) =>
+    item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`));
   return [
     items.length > 0 && panel({ title: t("home.attention") }, h("ul", { class: "matters" }, items),
       matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all }))),
@@ -67,24 +64,23 @@ function salesPanel(order, { events, total }) {
 /** @param {Page} page */
 export async function open(page) {
   const { signal, may } = page;
-  /** @type {Api["CataloguePage"]} */
-  const { total } = await get("/v1/catalogue?page_size=1", signal);
-  if (total === 0) return may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"));
+  const [{ total }, problems] = await Promise.all([get("/v1/catalogue?page_size=1", signal), problemList(page, false)]);
+  if (total === 0) return [problems, may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"))];
   const [attention, sales, calm] = [h("div", { class: "stack live" }), h("div", { class: "stack live" }), h("span", { class: "live" })];
   const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
   page.heading({ subtitle: calm, actions: door || newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {
     /** @type {Api["CataloguePage"][]} */
     const [hot, upcoming] = await Promise.all(["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)));
-    /** @type {Parameters<typeof matters>} */
-    const found = [await get("/v1/attention", signal), may("nodes:read") ? (await get("/v1/nodes", signal)).nodes : []];
-    refill(attention, found, () => matters(...found));
-    refill(calm, found, () => !attention.firstChild && [h("span", { class: "good" }, icon("check")), " ", t("home.calm")]);
+    /** @type {Api["Attention"]} */
+    const found = await get("/v1/attention", signal);
+    refill(attention, found, () => matters(found));
+    refill(calm, found, () => !attention.firstChild && !found.problems?.length && [h("span", { class: "good" }, icon("check")), " ", t("home.calm")]);
     refill(sales, [hot, upcoming], () => (hot.total + upcoming.total > 0
       ? [salesPanel("hot", hot), salesPanel("upcoming", upcoming)]
       : empty("calendar", t("home.idle"), null, link(t("home.all"), "#/events", "button"))));
   });
   // A failed report must not hide what needs attention.
   const [figures] = await Promise.all([may("money:read") && revenue(page).catch((error) => problemBox(error, page.reload)), watching]);
-  return [attention, figures, sales];
+  return [problems, attention, figures, sales];
 }
