@@ -17,8 +17,9 @@ use onsale_auth::secret::random;
 use prometheus::Registry;
 use proto::log::v1::BackupDrill;
 
+use crate::encrypted::Encrypted;
 use crate::playback::{block_on, idle_sales};
-use crate::restore::{Options, Restored, restore};
+use crate::restore::{Options, Restored, restore_in_detail};
 use crate::verify::verify;
 use crate::{Backup, layout, now_ms, print};
 
@@ -29,6 +30,17 @@ pub fn drill(
     open: impl FnOnce() -> anyhow::Result<Backup>,
     scratch: &Path,
     max_loss_s: u64,
+) -> anyhow::Result<()> {
+    drill_with(open, scratch, max_loss_s, |_| Ok(()))
+}
+
+/// Works like [`drill`], and succeeds only if `test_key` does.
+#[doc(hidden)]
+pub fn drill_with(
+    open: impl FnOnce() -> anyhow::Result<Backup>,
+    scratch: &Path,
+    max_loss_s: u64,
+    test_key: impl FnOnce(&Encrypted) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let (begun, at_ms) = (Instant::now(), now_ms());
     let backup = open()?;
@@ -44,11 +56,11 @@ pub fn drill(
     let folder = temporary.path().join("data");
     block_on(async {
         let restored = async {
-            let restored = restore(&backup, &Options::default(), &folder).await?;
-            start_on(&folder, &restored)
+            let outcome = restore_in_detail(&backup, &Options::default(), &folder).await?;
+            start_on(&folder, &outcome.restored)
                 .await
                 .context("the check of the restored directory failed")?;
-            anyhow::Ok(restored)
+            anyhow::Ok((outcome.restored, outcome.encrypted))
         };
         let (restored, taken) = (restored.await, begun.elapsed());
         let verdict = verify(&backup).await?;
@@ -60,7 +72,7 @@ pub fn drill(
                 "group {group}: requested a new snapshot from its leader"
             ))?;
         }
-        let restored = restored?;
+        let (restored, encrypted) = restored?;
         let drill = BackupDrill {
             at_ms,
             orders: restored.orders() as u64,
@@ -74,6 +86,7 @@ pub fn drill(
             drill.lost_ms as f64 / 1e3
         ))?;
         print(verdict)?;
+        test_key(&encrypted)?;
         ensure!(
             drill.lost_ms <= max_loss_s.saturating_mul(1_000),
             "the backup is more than {} s behind (--max-loss-s). Check that every node has \

@@ -2,15 +2,19 @@
 
 use std::path::PathBuf;
 
-use onsale_backup::drill::drill;
+use onsale_backup::drill::drill_with;
 
 use super::backup_source::Source;
+use super::key_test::KeyFile;
+use crate::config::Config;
 
 /// Restore a backup into a temporary directory, and report the orders, the time taken and the data loss.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
+    #[command(flatten)]
+    pub master_key: KeyFile,
     /// Where to create the temporary directory [default: TMPDIR]
     #[arg(long = "in", value_name = "DIR")]
     pub scratch: Option<PathBuf>,
@@ -21,5 +25,16 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let scratch = args.scratch.unwrap_or_else(std::env::temp_dir);
-    drill(|| Ok(args.source.open()?.0), &scratch, args.max_loss_s)
+    let config = args
+        .source
+        .config
+        .as_deref()
+        .map(Config::read)
+        .transpose()?;
+    drill_with(
+        || Ok(args.source.open()?.0),
+        &scratch,
+        args.max_loss_s,
+        |data| args.master_key.test(config.as_ref(), data),
+    )
 }
