@@ -175,6 +175,10 @@ impl Running {
         let components = Components { wall, ..components };
         export(&config, &tracer)?;
         let shipping = Shipping::start(&config.backup, store, &cluster, &registry)?;
+        tokio::spawn(onsale_backup::in_place::promote_returning_nodes(
+            cluster.clone(),
+            config.node.data_dir.clone(),
+        ));
         let mut courier = Dispatcher::new(&config.post, &place, &breakers)?;
         courier.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
         let courier = Arc::new(courier.on_node(&registry, config.node.background_niceness)?);
