@@ -18,6 +18,10 @@ inhibit_rules:
   - source_matchers: [alertname="SaleFrozen"]
     target_matchers: [alertname="SaleSilent"]
     equal: [instance]
+  # A shop that cannot sell also fails its buyers.
+  - source_matchers: [alertname="ShopCannotSell"]
+    target_matchers: [alertname=~"ShopStepsFailing|ShopErrors|ShopSlow"]
+    equal: [instance]
   # An alert that pages suppresses the ticket for the same problem.
   - source_matchers: [alertname=~"DiskNearlyFull|DiskFull"]
     target_matchers: [alertname="DiskFilling"]

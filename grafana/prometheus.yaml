@@ -27,3 +27,7 @@ scrape_configs:
           - 127.0.0.1:7201
           - 127.0.0.1:7202
           - 127.0.0.1:7203
+  # List the --metrics-listen address of each `onsale shop`, such as 127.0.0.1:7690. Shops inside nodes need no entry.
+  - job_name: onsale-shop
+    static_configs:
+      - targets: []

@@ -15,9 +15,14 @@ services:
       - --nodes=onsale-1:7100,onsale-2:7100,onsale-3:7100
       - --ca-cert=/etc/onsale/nodes.pem
       - --listen=0.0.0.0:7600
+      - --metrics-listen=0.0.0.0:7690
       # Browsers would send the console's cookie to a shop on localhost.
       - --public-url=http://127.0.0.1:7600
     env_file: ${ONSALE_CLUSTER}/shop.env
     ports: ["127.0.0.1:7600:7600"]
     volumes:
       - ${ONSALE_CLUSTER}/node-1/nodes.pem:/etc/onsale/nodes.pem:ro
+
+  prometheus:
+    volumes:
+      - ./shop-targets.yaml:/etc/prometheus/shop-targets.yaml:ro

@@ -1,4 +1,4 @@
-# Nodes: availability, certificates, disks, backups and the search index.
+# Nodes: availability, clocks, keys, certificates, disks, backups and the search index.
 groups:
   - name: onsale-nodes
     interval: 15s
@@ -42,6 +42,31 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
           runbook_url: "{{ $externalURL }}/user/node-not-ready.md"
+      # With last_over_time, a failed scrape does not restart the wait.
+      - alert: ClockProvisional
+        expr: last_over_time(onsale_clock_provisional[1m]) == 1
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "The time on {{ $labels.instance }} is not confirmed, so scheduled changes are waiting"
+          runbook_url: "{{ $externalURL }}/user/clock.md"
+      - alert: ClockDisagrees
+        expr: last_over_time(onsale_clock_disagrees[1m]) == 1
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "The clock of {{ $labels.instance }} disagrees with the other nodes"
+          runbook_url: "{{ $externalURL }}/user/clock.md"
+      - alert: MasterKeyMismatch
+        expr: last_over_time(onsale_master_key_mismatch[1m]) == 1
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} does not have the cluster's master key"
+          runbook_url: "{{ $externalURL }}/user/master-key-mismatch.md"
       - alert: CertificateEnds
         expr: min by (instance, certificate) (onsale_certificate_left_seconds) < 14 * 86400
         for: 5m

@@ -631,3 +631,69 @@ tests:
       - eval_time: 10m
         alertname: CertificatesUnusable
         exp_alerts: []
+  - name: "ClockProvisional: it lasts, and one scrape fails"
+    interval: 15s
+    input_series:
+      - series: 'onsale_clock_provisional{instance="n1"}'
+        values: '0 1 1 1 stale 1x20'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ClockProvisional
+        exp_alerts:
+          - exp_labels: {severity: page, instance: "n1"}
+            exp_annotations:
+              summary: "The time on n1 is not confirmed, so scheduled changes are waiting"
+              runbook_url: /user/clock.md
+  - name: "ClockProvisional: it ends within a minute"
+    interval: 15s
+    input_series:
+      - series: 'onsale_clock_provisional{instance="n1"}'
+        values: '0 1 1 1 0x20'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: ClockProvisional
+        exp_alerts: []
+  - name: "ClockDisagrees: it lasts, and one scrape fails"
+    interval: 15s
+    input_series:
+      - series: 'onsale_clock_disagrees{instance="n1"}'
+        values: '0 1 1 1 stale 1x20'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ClockDisagrees
+        exp_alerts:
+          - exp_labels: {severity: page, instance: "n1"}
+            exp_annotations:
+              summary: "The clock of n1 disagrees with the other nodes"
+              runbook_url: /user/clock.md
+  - name: "ClockDisagrees: it ends within a minute"
+    interval: 15s
+    input_series:
+      - series: 'onsale_clock_disagrees{instance="n1"}'
+        values: '0 1 1 1 0x20'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: ClockDisagrees
+        exp_alerts: []
+  - name: "MasterKeyMismatch: it lasts, and one scrape fails"
+    interval: 15s
+    input_series:
+      - series: 'onsale_master_key_mismatch{instance="n1"}'
+        values: '0 1 1 1 stale 1x20'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: MasterKeyMismatch
+        exp_alerts:
+          - exp_labels: {severity: page, instance: "n1"}
+            exp_annotations:
+              summary: "n1 does not have the cluster's master key"
+              runbook_url: /user/master-key-mismatch.md
+  - name: "MasterKeyMismatch: it ends within a minute"
+    interval: 15s
+    input_series:
+      - series: 'onsale_master_key_mismatch{instance="n1"}'
+        values: '0 1 1 1 0x20'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: MasterKeyMismatch
+        exp_alerts: []

@@ -86,11 +86,4 @@ BOARD = board("onsale-partners", "Partners", "Partner API traffic, errors, laten
           "In line with each channel's quota and demand. None stalls while others grow.",
           [("sum by (channel) (onsale_sale_channel_seats{%s,channel=~\"$channel\"})" % HERE, "channel {{channel}}")], stacked=True,
           steps=Why("it depends on the channel's quota"), runbook="nothing-sold"),
-    # Not filtered by node, so that instances of `onsale shop` count too.
-    panel("How does the shop respond?", "Mostly 2xx and 3xx. 5xx means that buyers see an error or are asked to wait.",
-          [("sum by (status) (rate(onsale_shop_responses_total[$__rate_interval]))", "{{status}}")],
-          unit="reqps", stacked=True, steps=FOLLOWS, runbook="calls-shed"),
-    panel("Which calls does the shop make?", "Follows joins and checkouts, not page views or the length of a queue.",
-          [("sum by (method) (rate(onsale_shop_engine_calls_total[$__rate_interval]))", "{{method}}")],
-          unit="reqps", stacked=True, steps=FOLLOWS, runbook=NO_ALARM),
 ])

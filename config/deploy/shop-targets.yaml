@@ -1,0 +1,2 @@
+# The shop instances that Prometheus scrapes with compose-shop.yaml.
+- targets: ["shop:7690"]
