@@ -11,6 +11,7 @@ import subprocess
 from .backup import backup_fails
 from .control_drills import CONTROL_DRILLS
 from .expressions import GRAFANA
+from .shop_drills import SHOP_DRILLS
 from .site_drills import node_dead, site_lost
 
 LET_IN = 'sum(rate(onsale_queue_visitor_events_total{event="released"}[15s]))'
@@ -423,6 +424,7 @@ DRILLS = {
     "queue-small": (queue_small, {"load": ["bench", "--workload", "uniform", "--mode", "unary", "--concurrency", "1100",
                                            "--sessions", "8", "--seconds", "1200"]}),
     **CONTROL_DRILLS,
+    **SHOP_DRILLS,
     "releases-slow": (releases_slow, {"load": ["bench", "--workload", "queue", "--visitors", "5000", "--watchers", "10",
                                                "--concurrency", "1", "--sessions", "1", "--seconds", "900"]}),
     "follower-behind": (follower_behind, {"load": ["bench", "--workload", "uniform", "--mode", "unary", "--concurrency",
