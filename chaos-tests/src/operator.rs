@@ -1,21 +1,30 @@
 //! A seeded operator, who follows the manuals on real nodes that sell and crash meanwhile. `bin/operator` runs it.
 //!
 //! ```text
-//! maintenance, disasters ──► fleet    processes, configuration files and `onsale ctl`
-//!           buyer, audit ──► shop     the partner's gRPC and the gates
-//!                        └─► purchase what each buyer was told
+//! maintenance, disasters, faults ──► fleet     processes, clocks, configuration files and `onsale ctl`
+//!                   buyer, audit ──► shop      the partner's gRPC and the gates
+//!                                └─► purchase  what each buyer was told
+//!                          staff ──► script    plays the `features`, with a `browser` and `mocks`
+//!                                └─► state     compares the state before and after a routine
 //! ```
 //!
 //! A seed fixes the routines, their variants and the crashes. Timing is the machine's.
 
 mod audit;
+mod browser;
 mod buyer;
 mod disasters;
+mod faults;
+mod features;
 mod fleet;
 mod maintenance;
+mod mocks;
 mod network;
 mod purchase;
+mod script;
 mod shop;
+mod staff;
+mod state;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -31,15 +40,18 @@ use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use tools::load::connect::MachineClock;
 
+use crate::procs::facility::fake_time;
 use buyer::{Buyer, Crowd};
+pub use features::Features;
 use fleet::{Command, Fleet};
 use shop::Shop;
+use staff::Staff;
 
 const ROUTINES_PER_SEED: usize = 3;
 /// The limit of every wait. Only a failing seed reaches it, also on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// A procedure from the manuals. Each begins and ends with three active nodes.
+/// A procedure from the manuals, or a fault. Each begins and ends with three active nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Routine {
     Drain,
@@ -55,6 +67,10 @@ pub enum Routine {
     Erase,
     Shed,
     Upgrade,
+    RotateKey,
+    Clock,
+    SingleClock,
+    Partition,
 }
 
 impl fmt::Display for Routine {
@@ -85,9 +101,11 @@ pub fn run(
     seed: u64,
     routines: &[Routine],
     programs: &Programs,
+    features: &Arc<Features>,
     directory: &Path,
 ) -> Result<Tally> {
-    let mut operator = Operator::start(seed, routines, programs, directory).context("setup")?;
+    let mut operator =
+        Operator::start(seed, routines, programs, features, directory).context("setup")?;
     for routine in routines {
         operator.perform(*routine).context(*routine)?;
     }
@@ -100,6 +118,7 @@ struct Operator {
     fleet: Fleet,
     shop: Arc<Shop>,
     crowd: Crowd,
+    staff: Staff,
     /// Buys when a routine needs an order at a certain step.
     clerk: Buyer,
     /// Email addresses that the cluster must have, and those that it must not have any more.
@@ -113,9 +132,10 @@ impl Operator {
         seed: u64,
         routines: &[Routine],
         programs: &Programs,
+        features: &Arc<Features>,
         directory: &Path,
     ) -> Result<Operator> {
-        use Routine::{Erase, Move, RestoreEarlier, Shed, Upgrade};
+        use Routine::{Clock, Erase, Move, RestoreEarlier, Shed, SingleClock, Upgrade};
         let mut rng = StdRng::seed_from_u64(!seed);
         // The release has known faults in the other routines.
         let first = routines
@@ -126,14 +146,23 @@ impl Operator {
             .as_ref()
             .filter(|_| first == Some(&Upgrade));
         let installed = released.unwrap_or(&programs.current);
-        let fleet = Fleet::found(&programs.current, installed, directory)?;
+        let shifts_clocks = routines.iter().any(|it| matches!(it, Clock | SingleClock));
+        let library =
+            shifts_clocks.then(|| fake_time().context("cannot shift clocks: install libfaketime"));
+        let fleet = Fleet::found(
+            &programs.current,
+            installed,
+            library.transpose()?,
+            directory,
+        )?;
         let shop = Arc::new(Shop::open(&fleet)?);
         let [mut clerk, buyers @ ..] = [(); 3].map(|()| Buyer::new(&shop, rng.random()));
         let erasures = routines
             .iter()
             .filter(|it| matches!(it, Erase | RestoreEarlier));
         let people = (0..=erasures.count()).map(|_| clerk.buy_with_email());
-        Ok(Operator {
+        let mut operator = Operator {
+            staff: Staff::new(features, &fleet.network, &shop, &mut rng)?,
             people: people.collect::<Result<_>>()?,
             erased: Vec::new(),
             crowd: Crowd::new(&shop, buyers.into()),
@@ -142,7 +171,10 @@ impl Operator {
             fleet,
             shop,
             clerk,
-        })
+        };
+        operator.play(1, "setup")?;
+        operator.make_changes("changes by staff")?;
+        Ok(operator)
     }
 
     fn perform(&mut self, routine: Routine) -> Result<()> {
@@ -153,7 +185,7 @@ impl Operator {
             Routine::Drain => self.drain(),
             Routine::Promote => self.exchange_machine(),
             Routine::Replace => self.replace_disk(),
-            Routine::Remove => self.shrink(),
+            Routine::Remove => self.shrink_to(2).and_then(|()| self.grow()),
             Routine::Restore => self.restore(None),
             Routine::RestoreEarlier => self.restore_earlier(),
             Routine::Recover => self.recover(),
@@ -163,10 +195,19 @@ impl Operator {
             Routine::Erase => self.erase(),
             Routine::Shed => self.shed(),
             Routine::Upgrade => self.upgrade(),
+            Routine::RotateKey => self.rotate_key(),
+            Routine::Clock => self.jump_clock(),
+            Routine::SingleClock => self.jump_single_clock(),
+            Routine::Partition => self.partition(),
         }?;
         self.fleet.await_redundancy()?;
         self.crowd.finish()?;
-        self.audit()
+        self.audit()?;
+        self.compare_state(routine)?;
+        if self.rng.random_bool(0.2) {
+            self.make_changes("changes by staff")?;
+        }
+        Ok(())
     }
 
     /// Repeats a command of `onsale ctl` until it succeeds. A node may crash during the first attempt.

@@ -3,11 +3,12 @@
 use std::ops::Range;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
-use chaos_tests::operator::{self, Programs, Routine, Tally};
+use chaos_tests::operator::{self, Features, Programs, Routine, Tally};
 use clap::{Parser, ValueEnum as _};
 
 /// Run the manual's operating procedures in random order, on real nodes that sell and crash.
@@ -22,7 +23,7 @@ struct Args {
     /// Program under test.
     #[arg(long, value_name = "BIN", default_value = "target/debug/onsale")]
     onsale: PathBuf,
-    /// Released program to upgrade from. `chaos-tests/released f52b6d6e` builds one and prints its path.
+    /// Released program to upgrade from. `chaos-tests/released d47903f1` builds one and prints its path.
     #[arg(long, value_name = "BIN")]
     released: Option<PathBuf>,
     /// Choose only from these routines, separated by commas.
@@ -47,13 +48,16 @@ fn main() -> Result<ExitCode> {
         current: find(&args.onsale)?,
         released: args.released.as_ref().map(find).transpose()?,
     };
+    let features = Arc::new(Features::load()?);
     let (next, (sender, outcomes)) = (AtomicU64::new(args.seeds.start), std::sync::mpsc::channel());
     std::thread::scope(|scope| {
         for _ in 0..args.jobs {
             scope.spawn(|| {
                 let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
                 let mut seeds = seeds.take_while(|seed| args.seeds.contains(seed));
-                seeds.try_for_each(|seed| sender.send((seed, run(&args, &programs, seed))))
+                seeds.try_for_each(|seed| {
+                    sender.send((seed, run(&args, &programs, &features, seed)))
+                })
             });
         }
     });
@@ -76,7 +80,12 @@ fn main() -> Result<ExitCode> {
 }
 
 /// Runs one seed and prints its outcome. Returns `None` if it failed.
-fn run(args: &Args, programs: &Programs, seed: u64) -> Result<Option<Tally>> {
+fn run(
+    args: &Args,
+    programs: &Programs,
+    features: &Arc<Features>,
+    seed: u64,
+) -> Result<Option<Tally>> {
     let mut flags = format!("--onsale {}", programs.current.display());
     if let Some(released) = &programs.released {
         flags += &format!(" --released {}", released.display());
@@ -91,7 +100,7 @@ fn run(args: &Args, programs: &Programs, seed: u64) -> Result<Option<Tally>> {
         Instant::now(),
         tempfile::TempDir::with_prefix(format!("operator-{seed}-"))?,
     );
-    let outcome = operator::run(seed, &routines, programs, directory.path());
+    let outcome = operator::run(seed, &routines, programs, features, directory.path());
     let title = format!(
         "seed {seed} ({}; {} s)",
         list(&routines),

@@ -9,6 +9,7 @@ use onsale_backup::Backup;
 use rand::RngExt as _;
 
 use super::fleet::{Fleet, SALE_GROUPS};
+use super::state::State;
 use super::{Operator, now_ms};
 
 impl Operator {
@@ -16,8 +17,9 @@ impl Operator {
         self.await_backup()?;
         self.clerk.start_payment(self.rng.random())?;
         self.crowd.rush()?;
-        let at_ms = now_ms();
+        let point = (now_ms(), self.staff.expected.clone());
         self.clerk.pay()?;
+        self.make_changes("changes by staff after a restore point")?;
         if self.rng.random() {
             self.clerk.refund()?;
         }
@@ -27,10 +29,14 @@ impl Operator {
         if self.sometimes(0.3, "moves after the restore point") {
             self.move_event()?;
         }
-        self.restore(Some(at_ms))
+        if self.sometimes(0.2, "key rotations after the restore point") {
+            self.rotate_key()?;
+        }
+        self.restore(Some(point))
     }
 
-    pub(super) fn restore(&mut self, at_ms: Option<u64>) -> Result<()> {
+    /// Restores the latest state, or a point with its time and the state at that time.
+    pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
         self.await_backup()?;
         let heir = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
@@ -50,29 +56,64 @@ impl Operator {
             purchase.doubt_from(complete_ms);
         }
         let from = backup.to_string_lossy();
-        if at_ms.is_none() && self.sometimes(0.3, "backups with a damaged head") {
+        if point.is_none() && self.sometimes(0.3, "backups with a damaged head") {
             std::fs::write(backup.join(format!("heads/{heir}")), "")?;
         } else {
-            self.fleet
-                .finish(self.fleet.begin(&["verify-backup", "--from", &from])?)?;
+            self.fleet.run(&["verify-backup", "--from", &from])?;
         }
 
-        self.fleet.wipe(heir)?;
         self.fleet.begin_backup();
-        let [config, data] =
-            [self.fleet.configure(heir)?, self.fleet.data(heir)].map(|it| it.display().to_string());
-        let at = at_ms.map(moment_text);
-        let mut command = vec!["restore", "--from", &from, "--config", &config, &data];
-        command.extend(at.iter().flat_map(|at| ["--at", at]));
-        self.fleet.finish(self.fleet.begin(&command)?)?;
-        self.fleet.start(heir)?;
-        self.fleet.members = vec![heir];
-        self.fleet.await_ready(heir)?;
-        if at.is_some() {
-            self.ctl(&format!("orders reinstate '{data}/gap.json'"))?;
+        let to = self.fleet.backup().display().to_string();
+        let mut command = vec!["restore"];
+        if self.sometimes(0.6, "restores in place") {
+            command.extend(["--in-place", "--backup-to", &to]);
+            self.fleet.members = std::mem::take(&mut lost);
+        } else {
+            command.extend(["--from", &from]);
+            self.fleet.wipe(heir)?;
+            self.fleet.configure(heir)?;
+            self.fleet.members = vec![heir];
+            lost.retain(|it| *it != heir);
         }
-        lost.retain(|it| *it != heir);
+        let at = point.as_ref().map(|(at_ms, _)| moment_text(*at_ms));
+        command.extend(at.iter().flat_map(|at| ["--at", at]));
+        let mut output = String::new();
+        for node in self.fleet.members.clone() {
+            let data = self.fleet.data(node).display().to_string();
+            let config = format!("{data}.toml");
+            output += &self
+                .fleet
+                .run(&[&command[..], &["--config", &config, &data]].concat())?;
+        }
+        for node in self.fleet.members.clone() {
+            self.fleet.start(node)?;
+        }
+        self.fleet.await_redundancy()?;
+        if let Some((_, state)) = point {
+            self.reinstate(&output)?;
+            self.staff.allow_listed(state, &output);
+        }
         self.reopen(&lost)
+    }
+
+    /// Brings back the later orders, and resumes the sales that the restore has paused for a review.
+    fn reinstate(&mut self, output: &str) -> Result<()> {
+        let mut files = self
+            .fleet
+            .members
+            .iter()
+            .map(|node| self.fleet.data(*node).join("gap.json"));
+        let gap = files
+            .find(|it| it.exists())
+            .context("no node has gap.json")?;
+        self.ctl(&format!("orders reinstate '{}'", gap.display()))?;
+        for event in self.staff.open_events() {
+            let resume = format!("events resume {event}");
+            if output.contains(&resume) {
+                self.ctl(&resume)?;
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn recover(&mut self) -> Result<()> {

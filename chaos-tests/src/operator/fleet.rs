@@ -34,6 +34,8 @@ pub struct Fleet {
     /// The program of commands, and the one with which nodes start.
     pub current: PathBuf,
     pub installed: PathBuf,
+    /// The library that shifts the nodes' clocks, in seeds that need it.
+    fake_time: Option<PathBuf>,
     processes: BTreeMap<u64, Process>,
     /// The part of each node's configuration that is its own.
     identities: BTreeMap<u64, String>,
@@ -50,7 +52,12 @@ pub struct Command {
 
 impl Fleet {
     /// Starts the payment provider and a cluster of three.
-    pub fn found(current: &Path, installed: &Path, directory: &Path) -> Result<Fleet> {
+    pub fn found(
+        current: &Path,
+        installed: &Path,
+        fake_time: Option<PathBuf>,
+        directory: &Path,
+    ) -> Result<Fleet> {
         let (network, provider) = (Arc::new(Network::claim()?), Provider::new()?);
         let mut config = Config::default();
         provider.configure(&mut config);
@@ -70,6 +77,7 @@ impl Fleet {
             uses_founders: true,
             current: current.into(),
             installed: installed.into(),
+            fake_time,
             processes: BTreeMap::new(),
             identities: BTreeMap::new(),
             backups: 0,
@@ -112,6 +120,7 @@ impl Fleet {
             &self.identities[&node],
             &self.payment_config,
             &format!("backup.to = {:?}", self.backup()),
+            &format!("shop.address = {:?}", self.network.shop(node)),
             &format!("http.operator_key = {KEY:?}"),
             &format!("cluster.sale_groups = {SALE_GROUPS}"),
             include_str!("node.toml"),
@@ -147,9 +156,10 @@ impl Fleet {
         };
         let (keys, site, data) = (self.network.keys(node), self.site, self.data(node));
         let identity = format!(
-            "node = {{ {keys}, threads = 1, site = {site:?}, data_dir = {data:?} }}\ncluster.{way_in}"
+            "node = {{ {keys}, threads = 1, background_niceness = 0, site = {site:?}, data_dir = {data:?} }}\ncluster.{way_in}"
         );
         self.identities.insert(node, identity);
+        self.set_clock(node, 0)?;
         self.configure(node)?;
         self.start(node)
     }
@@ -175,8 +185,35 @@ impl Fleet {
     pub fn boot(&self, node: u64) -> Result<Process> {
         self.log(&format!("start node {node}"));
         self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
-        let [config, log] = ["toml", "log"].map(|it| self.data(node).with_extension(it));
-        Ok(Process::start(&self.installed, &config, &log)?)
+        let [config, log, clock] =
+            ["toml", "log", "clock"].map(|it| self.data(node).with_extension(it));
+        let Some(library) = &self.fake_time else {
+            return Ok(Process::start(&self.installed, &config, &log)?);
+        };
+        let arguments: [&str; 9] = [
+            &format!("LD_PRELOAD={}", library.display()),
+            &format!("FAKETIME_TIMESTAMP_FILE={}", clock.display()),
+            "FAKETIME_CACHE_DURATION=1",
+            "FAKETIME_DONT_FAKE_MONOTONIC=1",
+            "NO_FAKE_STAT=1",
+            &self.installed.to_string_lossy(),
+            "serve",
+            "--config",
+            &config.to_string_lossy(),
+        ];
+        Ok(Process::run(
+            Path::new("env"),
+            &arguments.map(OsStr::new),
+            &log,
+        )?)
+    }
+
+    /// Shifts a node's wall clock. A running node sees the change within a second.
+    pub fn set_clock(&self, node: u64, offset_s: i64) -> Result<()> {
+        self.log(&format!("the clock of node {node} is off by {offset_s} s"));
+        let [new, clock] = ["new", "clock"].map(|it| self.data(node).with_extension(it));
+        fs::write(&new, format!("{offset_s:+}\n"))?;
+        Ok(fs::rename(new, clock)?)
     }
 
     pub fn kill(&mut self, node: u64) {
@@ -203,7 +240,7 @@ impl Fleet {
         self.start(node)
     }
 
-    pub fn begin(&self, arguments: &[&str]) -> Result<Command> {
+    fn begin(&self, arguments: &[&str]) -> Result<Command> {
         self.log(&format!("$ onsale {}", arguments.join(" ")));
         let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
         let output = tempfile::NamedTempFile::new_in(&self.directory)?;
@@ -247,6 +284,10 @@ impl Fleet {
         self.log(&output);
         ensure!(status?.success(), "{}", output.trim_end());
         Ok(output)
+    }
+
+    pub fn run(&mut self, arguments: &[&str]) -> Result<String> {
+        self.finish(self.begin(arguments)?)
     }
 
     pub fn ctl(&mut self, node: u64, words: &str) -> Result<String> {

@@ -1,5 +1,7 @@
 //! The routines that must lose nothing, from `membership.md`, `standby-site.md`, `move-events.md`, `personal-data.md`,
-//! `load-shedding.md` and `upgrade.md` in `docs/how-to/`.
+//! `master-key.md`, `load-shedding.md` and `upgrade.md` in `docs/how-to/`.
+
+use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
 use rand::RngExt as _;
@@ -34,10 +36,12 @@ impl Operator {
         self.remove(node, "")
     }
 
-    pub(super) fn shrink(&mut self) -> Result<()> {
-        let node = self.any_member();
-        self.remove(node, "--accept-reduced-redundancy")?;
-        self.grow()
+    pub(super) fn shrink_to(&mut self, size: usize) -> Result<()> {
+        while self.fleet.members.len() > size {
+            let node = self.any_member();
+            self.remove(node, "--accept-reduced-redundancy")?;
+        }
+        Ok(())
     }
 
     pub(super) fn grow(&mut self) -> Result<()> {
@@ -156,6 +160,31 @@ impl Operator {
         Ok(())
     }
 
+    /// Replaces the master key and forgets the old one, so that later restarts and restores have only the new key.
+    pub(super) fn rotate_key(&mut self) -> Result<()> {
+        let [file, next] = ["master.key", "next.key"].map(|it| self.fleet.directory.join(it));
+        let install = |keys: &str| fs::write(&next, keys).and_then(|()| fs::rename(&next, &file));
+        let (old, new) = (
+            fs::read_to_string(&file)?,
+            hex::encode(self.rng.random::<[u8; 32]>()),
+        );
+        let before = self.shop.http("/v1/master-key", None)?;
+        install(&format!("{old}\n{new}"))?;
+        self.ctl_unless("master-key rotate", Some("no node has a new key"))?;
+        self.fleet.until("the rotation has finished", |_| {
+            let key = self.shop.http("/v1/master-key", None)?;
+            ensure!(
+                key["key_id"] != before["key_id"] && key["is_finished"] == true,
+                "{key}"
+            );
+            Ok(())
+        })?;
+        install(&new)?;
+        let node = self.any_member();
+        self.fleet.restart(node)?;
+        self.play(node, "use-secrets")
+    }
+
     /// Sheds calls, while a buyer who is at the provider must still get tickets.
     pub(super) fn shed(&mut self) -> Result<()> {
         let class = ["watching", "holds", "payments"][self.rng.random_range(0..3)];
@@ -169,6 +198,7 @@ impl Operator {
     pub(super) fn upgrade(&mut self) -> Result<()> {
         if self.fleet.installed != self.fleet.current {
             self.note("upgrades from the release");
+            self.staff.allowed.new_fields = true;
             self.fleet.installed = self.fleet.current.clone();
         }
         self.ctl(&format!(

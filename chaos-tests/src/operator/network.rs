@@ -9,6 +9,7 @@ use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use ureq::http::{Request, Response};
 
 use super::PATIENCE;
 
@@ -36,6 +37,7 @@ impl Network {
             claimed.context("cannot listen on port 6100 of any loopback address")?;
         let config = ureq::Agent::config_builder()
             .proxy(None)
+            .max_redirects(0)
             .http_status_as_error(false);
         Ok(Network {
             host,
@@ -53,10 +55,17 @@ impl Network {
         format!("{}:{}", self.host, 6_200 + node)
     }
 
+    pub fn peer(&self, node: u64) -> String {
+        format!("{}:{}", self.host, 6_300 + node)
+    }
+
+    pub fn shop(&self, node: u64) -> String {
+        format!("{}:{}", self.host, 6_400 + node)
+    }
+
     /// Returns the configuration keys that identify a node.
     pub fn keys(&self, node: u64) -> String {
-        let peer = format!("{}:{}", self.host, 6_300 + node);
-        let (partner, http) = (self.partner(node), self.http(node));
+        let (peer, partner, http) = (self.peer(node), self.partner(node), self.http(node));
         format!(
             "id = {node}, peer_address = {peer:?}, partner_address = {partner:?}, http_address = {http:?}"
         )
@@ -79,19 +88,40 @@ impl Network {
             format!("http://{}{path}", self.http(node)),
             format!("Bearer {KEY}"),
         );
-        let mut response = match body {
-            Some(body) => self
-                .agent
-                .post(url)
-                .header("authorization", key)
-                .send_json(body)?,
-            None => self.agent.get(url).header("authorization", key).call()?,
-        };
-        let text = response.body_mut().read_to_string()?;
+        let headers = [
+            ("authorization", key.as_str()),
+            ("content-type", "application/json"),
+        ];
+        let (method, body) = body.map_or(("GET", String::new()), |it| ("POST", it.to_string()));
+        let response = self.request(method, &url, &headers, body.as_bytes())?;
         ensure!(
             response.status().is_success(),
-            "{path} at node {node}: {text}"
+            "{path} at node {node}: {}",
+            response.body()
         );
-        Ok(text)
+        Ok(response.into_body())
+    }
+
+    pub fn request(
+        &self,
+        method: &str,
+        url: &str,
+        headers: &[(&str, &str)],
+        body: &[u8],
+    ) -> Result<Response<String>> {
+        let mut request = Request::builder().method(method).uri(url);
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        let response = if matches!(method, "GET" | "DELETE") {
+            self.agent.run(request.body(())?)?
+        } else {
+            self.agent.run(request.body(body)?)?
+        };
+        let (head, mut body) = response.into_parts();
+        Ok(Response::from_parts(
+            head,
+            String::from_utf8_lossy(&body.read_to_vec()?).into(),
+        ))
     }
 }

@@ -47,14 +47,19 @@ const FAKE_TIME: [&str; 3] = [
     "/usr/lib64/faketime/libfaketimeMT.so.1",
 ];
 
+/// Returns the path of libfaketime, if it is installed.
+pub fn fake_time() -> Option<PathBuf> {
+    FAKE_TIME
+        .map(PathBuf::from)
+        .into_iter()
+        .find(|path| path.exists())
+}
+
 impl Facilities {
     /// Tries each; `work` is where disks would lie.
     pub fn find(work: &Path, second_binary: bool) -> Result<Facilities, Trouble> {
         let mut found = Facilities {
-            fake_time: FAKE_TIME
-                .map(PathBuf::from)
-                .into_iter()
-                .find(|path| path.exists()),
+            fake_time: fake_time(),
             second_binary,
             ..Facilities::default()
         };

@@ -13,7 +13,8 @@ use tokio::sync::watch;
 
 pub struct Proxy {
     address: String,
-    shut: watch::Sender<bool>,
+    /// Whether requests, and whether responses, are blocked.
+    shut: [watch::Sender<bool>; 2],
     held_up: Arc<AtomicU64>,
     /// Ends the relay when it is dropped.
     _runtime: Runtime,
@@ -30,7 +31,8 @@ impl Proxy {
             .worker_threads(1)
             .enable_all()
             .build()?;
-        let (shut, gate) = watch::channel(false);
+        let shut = [false; 2].map(watch::Sender::new);
+        let gates = shut.each_ref().map(watch::Sender::subscribe);
         let held_up = Arc::new(AtomicU64::new(0));
         let listener = {
             let _inside = runtime.enter();
@@ -39,7 +41,8 @@ impl Proxy {
         let (to, held) = (to.to_owned(), Arc::clone(&held_up));
         runtime.spawn(async move {
             while let Ok((here, _)) = listener.accept().await {
-                let (to, gate, held) = (to.clone(), gate.clone(), Arc::clone(&held));
+                let (to, [requests, responses], held) =
+                    (to.clone(), gates.clone(), Arc::clone(&held));
                 tokio::spawn(async move {
                     let Ok(there) = TcpStream::connect(&to).await else {
                         return;
@@ -48,8 +51,8 @@ impl Proxy {
                         (here.into_split(), there.into_split());
                     // A connection that breaks on one side is let go on both.
                     tokio::select! {
-                        _ = carry(from_here, to_there, gate.clone(), &held) => {}
-                        _ = carry(from_there, to_here, gate, &held) => {}
+                        _ = carry(from_here, to_there, requests, &held) => {}
+                        _ = carry(from_there, to_here, responses, &held) => {}
                     }
                 });
             }
@@ -67,12 +70,19 @@ impl Proxy {
     }
 
     pub fn shut(&self) {
-        self.shut.send_replace(true);
+        self.shut[0].send_replace(true);
+        self.shut_responses();
+    }
+
+    pub fn shut_responses(&self) {
+        self.shut[1].send_replace(true);
     }
 
     /// How often something was held up meanwhile.
     pub fn open(&self) -> u64 {
-        self.shut.send_replace(false);
+        for gate in &self.shut {
+            gate.send_replace(false);
+        }
         self.held_up.swap(0, Ordering::Relaxed)
     }
 }

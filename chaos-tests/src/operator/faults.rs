@@ -1,0 +1,122 @@
+//! Wrong clocks and one-way partitions. Buyers must be served while they last, and nothing may be lost.
+
+use anyhow::{Context as _, Result, ensure};
+use rand::RngExt as _;
+use serde_json::{Value, json};
+
+use super::Operator;
+use crate::procs::proxy::Proxy;
+
+const HOUR_S: i64 = 3_600;
+/// These pass the deadline of a hold, the next on-sale, and the end of every event and retention period.
+const JUMPS_S: [i64; 3] = [HOUR_S, 48 * HOUR_S, 730 * 24 * HOUR_S];
+
+impl Operator {
+    pub(super) fn jump_single_clock(&mut self) -> Result<()> {
+        self.shrink_to(1)?;
+        self.fleet.await_redundancy()?;
+        self.jump_clock()?;
+        self.grow()
+    }
+
+    /// Sets one node's clock wrong, and corrects it. Each happens either at boot or while the node runs.
+    pub(super) fn jump_clock(&mut self) -> Result<()> {
+        let node = self.any_member();
+        let (sign, direction) = [(1, "forwards"), (-1, "backwards")][self.rng.random_range(0..2)];
+        let offset_s = sign * JUMPS_S[self.rng.random_range(0..JUMPS_S.len())];
+        let at_boot = self.rng.random();
+        let when = if at_boot { "at boot" } else { "while running" };
+        let size = self.fleet.members.len();
+        self.note(&format!(
+            "clock jumps {direction} {when}, on 1 of {size} nodes"
+        ));
+        self.set_clock(node, offset_s, at_boot)?;
+        self.await_clock(
+            node,
+            if size == 1 {
+                "provisional"
+            } else {
+                "disagrees"
+            },
+        )?;
+        self.make_leader(node)?;
+        self.play(node, "sell")?;
+        self.crowd.rush()?;
+        // Lets retention and the schedules run.
+        std::thread::sleep(std::time::Duration::from_secs(3));
+        let at_boot = self.sometimes(0.3, "clock corrections at boot");
+        self.set_clock(node, 0, at_boot)?;
+        self.await_clock(node, "confirmed")?;
+        self.play(node, "sell")
+    }
+
+    fn set_clock(&mut self, node: u64, offset_s: i64, at_boot: bool) -> Result<()> {
+        if at_boot {
+            self.fleet.kill(node);
+        }
+        self.fleet.set_clock(node, offset_s)?;
+        if at_boot {
+            self.fleet.start(node)?;
+        }
+        Ok(())
+    }
+
+    fn await_clock(&mut self, node: u64, state: &str) -> Result<()> {
+        self.fleet.until(
+            &format!("node {node} reports its clock as `{state}`"),
+            |fleet| {
+                let clock: Value = fleet
+                    .network
+                    .get(node, &format!("/v1/nodes/{node}/clock"))?;
+                ensure!(clock["state"] == state, "{clock}");
+                Ok(())
+            },
+        )
+    }
+
+    /// Blocks the connections that the peers open to a leader. The connections that it opens still work.
+    pub(super) fn partition(&mut self) -> Result<()> {
+        let node = self.any_member();
+        let address = self.fleet.network.peer(node);
+        let relay = Proxy::start(&address)?;
+        self.ctl(&format!(
+            "nodes set-address {node} --peer-address {}",
+            relay.address()
+        ))?;
+        self.make_leader(node)?;
+        self.crowd.rush()?;
+        if self.sometimes(0.4, "partitions that block only responses") {
+            relay.shut_responses();
+        } else {
+            relay.shut();
+        }
+        for other in self.fleet.members.clone() {
+            if other != node {
+                self.play(other, "sell")?;
+            }
+        }
+        ensure!(relay.open() > 0, "the partition has blocked nothing");
+        self.play(node, "sell")?;
+        self.ctl(&format!(
+            "nodes set-address {node} --peer-address {address}"
+        ))
+        .map(drop)
+    }
+
+    /// Makes a node lead one of the buyers' events.
+    fn make_leader(&mut self, node: u64) -> Result<()> {
+        let event = self.shop.events[self.rng.random_range(0..self.shop.events.len())];
+        self.fleet
+            .until(&format!("node {node} leads event {event}"), |fleet| {
+                let view: Value = fleet.network.get(node, &format!("/v1/events/{event}"))?;
+                let group = view["group"].as_u64().context("the event has no group")?;
+                if view["leader"] != node {
+                    let path = format!("/v1/groups/{group}/transfer");
+                    fleet
+                        .network
+                        .send(node, &path, Some(&json!({ "to": node })))?;
+                }
+                Ok(())
+            })
+    }
+}

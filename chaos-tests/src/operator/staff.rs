@@ -1,0 +1,186 @@
+//! The organisers' staff, who use every feature and expect to find their work unchanged after each routine.
+//!
+//! They work in events of their own, and never during a fault, so the expected state is known exactly.
+
+use std::sync::Arc;
+
+use anyhow::{Result, ensure};
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use serde_json::json;
+
+use super::features::Features;
+use super::mocks::{self, Mock};
+use super::network::Network;
+use super::script::{Player, matches, steps};
+use super::shop::Shop;
+use super::state::{Allowed, Fields, State, flatten};
+use super::{Operator, Routine, until};
+
+pub struct Staff {
+    pub player: Player,
+    pub expected: State,
+    /// What the current routine may change.
+    pub allowed: Allowed,
+    /// The changes that this seed has yet to make.
+    changes: Vec<String>,
+    features: Arc<Features>,
+    _mocks: [Mock; 2],
+}
+
+impl Staff {
+    pub fn new(
+        features: &Arc<Features>,
+        network: &Arc<Network>,
+        shop: &Arc<Shop>,
+        rng: &mut StdRng,
+    ) -> Result<Staff> {
+        let (http, smtp) = (Mock::start(mocks::http)?, Mock::start(mocks::smtp)?);
+        let mut player = Player::new(features, network, shop);
+        player.variables.extend([
+            ("mock".into(), format!("http://{}", http.address)),
+            ("smtp_port".into(), smtp.address.port().to_string()),
+            ("busy.1".into(), shop.events[0].to_string()),
+            ("busy.2".into(), shop.events[1].to_string()),
+        ]);
+        let mut changes = Vec::from_iter(features.scripts.changes.keys().cloned());
+        changes.shuffle(rng);
+        Ok(Staff {
+            player,
+            expected: State::new(),
+            allowed: Allowed::default(),
+            changes,
+            features: Arc::clone(features),
+            _mocks: [http, smtp],
+        })
+    }
+
+    /// Fills in texts for one event. Leaves out those about something that this seed has not created.
+    fn fill_in(&self, texts: &[String], event: &str) -> Vec<String> {
+        let texts = texts.iter().map(|it| it.replace("${event}", event));
+        texts
+            .filter_map(|it| self.player.fill_in(&it).ok())
+            .collect()
+    }
+
+    /// Returns a response's fields, or none if its subject or the caller's key does not exist.
+    fn read(&mut self, node: u64, request: &str) -> Result<Fields> {
+        let mut fields = Fields::new();
+        match self.player.send_once(node, request)? {
+            (401 | 404, _) => {}
+            (status, body) => {
+                ensure!(status < 300, "{request} at node {node}: {status} {body}");
+                fields.insert("status".into(), status.into());
+                flatten(body, &self.features.state.ids, String::new(), &mut fields);
+            }
+        }
+        Ok(fields)
+    }
+
+    /// Takes a node's state as the expected one.
+    fn record(&mut self, node: u64) -> Result<()> {
+        let reads = steps(&self.features.state.reads);
+        self.expected.clear();
+        for event in self.player.events() {
+            for request in self.fill_in(&reads, &event) {
+                if !self.expected.contains_key(&request) {
+                    let fields = until("the state is readable", || Ok(self.read(node, &request)))?;
+                    self.expected.insert(request, fields);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Allows a restore to `point` to undo what its output lists.
+    pub fn allow_listed(&mut self, point: State, output: &str) {
+        for event in self.player.events() {
+            for rule in &self.features.state.listed {
+                let lines = self.fill_in(&[format!("*{}*", rule.line)], &event);
+                if lines
+                    .iter()
+                    .any(|it| output.lines().any(|line| matches(it, line)))
+                {
+                    self.allowed
+                        .undone
+                        .extend(self.fill_in(&rule.undoes, &event));
+                    self.allowed
+                        .altered
+                        .extend(self.fill_in(&rule.alters, &event));
+                }
+            }
+        }
+        self.allowed.point = point;
+    }
+
+    /// Returns the events that should be on sale.
+    pub fn open_events(&self) -> Vec<String> {
+        let phase = |event: &String| {
+            self.expected
+                .get(&format!("GET /v1/events/{event}"))?
+                .get("/phase")
+        };
+        let mut events = self.player.events();
+        events.retain(|event| phase(event) == Some(&json!("open")));
+        events
+    }
+}
+
+impl Operator {
+    pub(super) fn play(&mut self, node: u64, script: &str) -> Result<()> {
+        self.fleet.log(&format!("script {script} at node {node}"));
+        self.staff.player.run(node, script)
+    }
+
+    /// Makes a third of the remaining changes, and records the state once every member has it.
+    pub(super) fn make_changes(&mut self, tallied_as: &str) -> Result<()> {
+        let node = self.any_member();
+        for change in self
+            .staff
+            .changes
+            .split_off(self.staff.changes.len() * 2 / 3)
+        {
+            self.play(node, &change)?;
+            *self.tally.entry(tallied_as.into()).or_default() += 1;
+        }
+        self.play(node, "settle")?;
+        self.await_copies(&self.fleet.members.clone())?;
+        self.staff.record(node)
+    }
+
+    /// Compares one member's state with the expected one, which it then replaces.
+    pub(super) fn compare_state(&mut self, routine: Routine) -> Result<()> {
+        let node = self.any_member();
+        self.fleet.log(&format!("compare the state at node {node}"));
+        let staff = &mut self.staff;
+        let mut allowed = std::mem::take(&mut staff.allowed);
+        for (routines, patterns) in &staff.features.state.varies {
+            if routines
+                .split(' ')
+                .any(|it| it == "always" || it == routine.to_string())
+            {
+                allowed.altered.extend(staff.fill_in(patterns, "*"));
+            }
+        }
+        let mut pending = std::mem::take(&mut staff.expected);
+        *self
+            .tally
+            .entry("checked fields of the state".into())
+            .or_default() += pending.values().map(Fields::len).sum::<usize>();
+        self.fleet.until("the state is as it was before", |_| {
+            let mut violations = Vec::new();
+            pending.retain(|request, _| !staff.expected.contains_key(request));
+            for (request, before) in &pending {
+                let after = staff.read(node, request)?;
+                let found = allowed.violations(request, before, &after);
+                if found.is_empty() {
+                    staff.expected.insert(request.clone(), after);
+                }
+                violations.extend(found);
+            }
+            ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
+            Ok(())
+        })?;
+        self.play(node, "use-secrets")
+    }
+}
