@@ -8,6 +8,12 @@ use tools::local::{Local, api};
 use crate::admin::ask::{Asked, until};
 use crate::admin::matrix::house::{House, OURS, ROOM, best, id, now_ms};
 
+fn start(nodes: usize) -> Local {
+    let mut config = Config::default();
+    config.cluster.sale_groups = 2;
+    crate::nodes::start(nodes, config)
+}
+
 /// Waits until a node's shop reports this state, and returns the shop's address.
 fn until_health(local: &Local, node: usize, status: u16, reason: &str) -> String {
     until(reason, || {
@@ -47,7 +53,7 @@ fn probe_judges_the_key_but_not_the_offer_and_leaves_no_trace() {
 
 #[test]
 fn shop_reports_a_lost_quorum_and_a_revoked_key() {
-    let mut local = crate::nodes::start(2, Config::default());
+    let mut local = start(2);
     let address = until_health(&local, 0, 200, "ok");
     local.kill(1);
     until_health(&local, 0, 503, "no_leader");
@@ -76,7 +82,7 @@ fn shop_reports_a_lost_quorum_and_a_revoked_key() {
 
 #[test]
 fn shop_that_cannot_start_exports_metrics_and_sends_proxies_elsewhere() {
-    let mut local = crate::nodes::start(1, Config::default());
+    let mut local = start(1);
     until_health(&local, 0, 200, "ok");
     local.kill(0);
     let other_key = local.folder().join("other.key");

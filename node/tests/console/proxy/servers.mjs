@@ -54,7 +54,8 @@ async function start(program, args, isReady) {
   const child = spawn(program, args, { cwd: directory });
   const ended = once(child, "close");
   const server = { output: "", stop: () => (child.kill(), ended) };
-  process.once("exit", () => child.kill());
+  process.once("exit", server.stop);
+  child.once("close", () => process.off("exit", server.stop));
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (server.output += text));
   await until(`${program} is ready`, () => {
     assert.equal(child.exitCode, null, server.output);
