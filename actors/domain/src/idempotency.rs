@@ -285,6 +285,19 @@ impl Idempotency {
         self.index.insert(key.made_at_ms(), hash, reference);
     }
 
+    /// Moves the successes after `since_ms` across a gap in log time, with their deadlines. Otherwise the gap would
+    /// expire the keys of the checkouts under way.
+    pub(crate) fn postpone(&mut self, since_ms: u64, gap_ms: u64) {
+        for at in (0..self.successes.len()).rev() {
+            match self.successes.get_mut(at) {
+                Some(slot) if slot.at_ms > since_ms => {
+                    slot.at_ms = slot.at_ms.saturating_add(gap_ms)
+                }
+                _ => break,
+            }
+        }
+    }
+
     /// Forgets the successes that are 24 h old.
     #[inline]
     pub(crate) fn forget_old(&mut self, now_ms: u64) {

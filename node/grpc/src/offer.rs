@@ -222,6 +222,18 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     offer.providers = offered
         .chain(std::mem::take(&mut offer.providers))
         .collect();
+    let clock = &partners.wall;
+    if offer.providers.len() > 1 && !clock.is_confirmed() {
+        // The deadline of a bank transfer is in log time, so the buyer could be told a date that is too close or past.
+        let gap_ms = clock.now_ms().saturating_sub(clock.confirmed_ms());
+        // The confirmation then postpones it, which must not take it past the start.
+        let starts_ms = u64::try_from(event.starts_at_ms).unwrap_or(0);
+        let is_useful = |within_ms: u64| {
+            let wait = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);
+            within_ms == 0 || (gap_ms < within_ms / 2 && !wait.contains(&starts_ms))
+        };
+        offer.providers.retain(|it| is_useful(it.pay_within_ms));
+    }
     let notifier = &partners.config.notifier;
     offer.sends_email &= notifier.sends_email(&event.organiser, &offer.paper_carriers);
     offer

@@ -42,6 +42,7 @@ impl Sale {
 
         self.changing = true;
         self.now_ms = self.now_ms.saturating_add(gap_ms);
+        self.memory.postpone(since_ms, gap_ms);
         for (id, partner) in holds {
             if let Ok(held) = self.seating.check_hold(id, partner) {
                 let deadline_ms = held.hold().deadline_ms.saturating_add(gap_ms);

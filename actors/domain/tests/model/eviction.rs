@@ -223,6 +223,23 @@ fn key_from_provisional_time_is_remembered_after_the_confirmation() {
 }
 
 #[test]
+fn skipped_gap_expires_no_keys_of_the_provisional_time() {
+    let (mut sale, since_ms, to_ms) = (sale(), 0, 400 * HOUR_MS);
+    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    let open = step(HOUR_MS, 1, Action::Open);
+    let first = apply(&mut sale, HOUR_MS, &open);
+    let mut skip = open.request();
+    skip.command = domain::command::Service::SkipGap { since_ms, to_ms }.into();
+    sale.apply(HOUR_MS, &skip, &mut Vec::new());
+    assert_eq!(apply(&mut sale, to_ms, &open), first);
+    let derived = step(HOUR_MS, 2, Action::Pause);
+    assert!(matches!(
+        apply(&mut sale, to_ms, &derived),
+        Outcome::Done(_)
+    ));
+}
+
+#[test]
 fn forgotten_key_from_the_future_expires_no_new_keys() {
     let mut sale = sale();
     sale.raise_level(domain::Feature::ProvisionalTime.level());

@@ -18,7 +18,7 @@ pub fn chips(cx: &Context, overview: &api::SearchEventsResponse) -> Markup {
         .filter(|next| next.starts_at_ms != 0)
     {
         let day = |at_ms: i64| zoned(at_ms, &next.time_zone).date();
-        let today = day(now_ms() as i64);
+        let today = day(confirmed_ms() as i64);
         for (label, (first, last)) in [
             (cx.t("browse.home.today"), (today, today)),
             (cx.t("browse.home.weekend"), weekend(today)),

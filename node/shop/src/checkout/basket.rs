@@ -38,7 +38,7 @@ pub struct Basket {
     /// In a high-demand sale, the only people who may get these tickets.
     pub registered: Option<Vec<Holder>>,
     pub details: Details,
-    /// When the order link of a slow payment led back here, which renews the basket's link. Otherwise 0.
+    /// When the basket's link was renewed, for example from the order link of a slow payment. Otherwise 0.
     pub reopened_ms: u64,
 }
 

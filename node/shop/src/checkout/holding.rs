@@ -137,6 +137,11 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         other_event_ids,
         hold: request.idempotency_key.to_vec(),
     };
+    // In provisional time, the hold's ID is too old to date the link. Whole days give a repeated form the same link.
+    let today_ms = now_ms() / 86_400_000 * 86_400_000;
+    if today_ms > confirmed_ms() {
+        basket.reopened_ms = today_ms;
+    }
     if let Some(queue) = admit(cx, &mut request, &mut basket).await? {
         return Ok(queue);
     }

@@ -31,7 +31,9 @@ fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
     shop.ctl(&format!("clock confirm {}", moment_in(Duration::ZERO)))
         .unwrap();
     assert_eq!(shop.get(0, "/v1/nodes/1/clock")["state"], "confirmed");
-    assert_eq!(shop.hold(&hold).unwrap().deadline_ms, held.deadline_ms);
+    let again = shop.hold(&hold).unwrap();
+    assert_eq!(again.seats, held.seats);
+    assert!(again.deadline_ms > now_s * 1_000);
     assert!(shop.hold(&best(shop.event, 1)).unwrap().deadline_ms > now_s * 1_000);
     let event = shop.get(0, &format!("/v1/events/{}", shop.event));
     assert_eq!(event["seats"]["held"], 4);
