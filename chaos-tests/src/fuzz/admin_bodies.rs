@@ -88,6 +88,7 @@ pub const BODIES: &[&str] = &[
     "QueueOptions",
     "Reserve",
     "VoucherCode",
+    "ConfirmClock",
 ];
 
 /// The first byte says which body the rest is; one stands for texts that are no bodies.
@@ -315,6 +316,7 @@ pub fn run(data: &[u8]) {
             ask.person().map(drop)
         }),
         73 => told(read::<requests::VoucherCode>(&body), |_| Ok(())),
+        74 => told(read::<requests::ConfirmClock>(&body), |_| Ok(())),
         _ => text(&body),
     }
 }

@@ -44,6 +44,14 @@ impl Admin {
             return Err(starting().into());
         }
         if !clock.confirm(stated_ms) {
+            if clock.status().disagrees {
+                let why = format!(
+                    "cannot confirm that time on node {node_id}, because the other nodes' clocks show {}. Correct \
+                     the system clocks that are wrong",
+                    in_seconds(clock.status().proposed_ms)
+                );
+                return Err(Problem::new(Reason::Conflict, why).into());
+            }
             let why = format!(
                 "cannot confirm the clock of node {node_id}: it shows {}, but you gave {}. If your time is right, \
                  correct the node's system clock",
@@ -58,6 +66,26 @@ impl Admin {
     /// Returns whether a single server has yet to compare its clock with its log. Until then it refuses sessions.
     pub(crate) fn awaits_clock(&self) -> bool {
         self.clock_state() == ClockState::Starting && self.map().nodes.len() == 1
+    }
+
+    /// Returns the size of an unconfirmed jump. It is rounded, so that the problem stays the same.
+    pub(crate) fn clock_jump(&self) -> Option<String> {
+        let status = self.parts.place.clock()?.status();
+        let minutes = (status.proposed_ms as f64 - status.confirmed_ms as f64) / 60_000.0;
+        let (size, unit) = if minutes.abs() > 4_000.0 {
+            (minutes / 1_440.0, "d")
+        } else if minutes.abs() > 100.0 {
+            (minutes / 60.0, "h")
+        } else {
+            (minutes, "min")
+        };
+        (status.state == ClockState::Provisional)
+            .then(|| format!("{:+} {unit}", size.round() as i64))
+    }
+
+    pub(crate) fn events_ahead(&self) -> Vec<String> {
+        let events = self.parts.place.clock().map(|clock| clock.events_ahead());
+        events.iter().flatten().map(u64::to_string).collect()
     }
 
     fn clock_of(&self, node_id: u64) -> Answer<&NodeClock> {

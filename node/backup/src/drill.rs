@@ -90,7 +90,7 @@ pub fn drill_with(
         ensure!(
             drill.lost_ms <= max_loss_s.saturating_mul(1_000),
             "the backup is more than {} s behind (--max-loss-s). Check that every node has \
-             the same backup.to and can reach it",
+             the same backup.to and can reach it, and that `onsale ctl clock` shows a confirmed time",
             max_loss_s
         );
         let sealed = layout::seal(layout::DRILL, &drill);

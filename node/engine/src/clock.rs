@@ -81,6 +81,8 @@ pub(crate) struct Readings {
     pub others_ms: Vec<u64>,
     /// The last stamp in the log, or 0 if it has none. It is read only if the clock cannot be set without it.
     pub log_ms: Option<u64>,
+    /// The times at which events open, close, start or end. They are read only while the time is unconfirmed.
+    pub schedule_ms: Vec<u64>,
 }
 
 #[derive(Default)]
@@ -93,6 +95,11 @@ struct Judgement {
     /// Whether the time has been confirmed since the start, and whether a second clock has agreed with it.
     was_confirmed: bool,
     was_witnessed: bool,
+    /// Whether the previous run ended in provisional time.
+    resumed_doubt: bool,
+    /// Whether an event opens, closes, starts or ends in the gap.
+    has_eventful_gap: bool,
+    events_ahead: Vec<u64>,
     /// The part of a gap that was crossed without confirmation, for callers of a cluster at an old log level.
     lent_ms: u64,
     disagrees: bool,
@@ -154,11 +161,24 @@ impl NodeClock {
         is_right
     }
 
+    /// Returns the events on this node that a wrong clock has left ahead.
+    pub fn events_ahead(&self) -> Vec<u64> {
+        self.lock().events_ahead.clone()
+    }
+
+    /// Takes the ID and the last stamp of each event on this node.
+    pub(crate) fn compare_events(&self, stamps: &[(u64, u64)]) {
+        let limit_ms = self.confirmed_ms().saturating_add(ROUGH_MS);
+        let ahead = stamps.iter().filter(|(_, at_ms)| *at_ms > limit_ms);
+        self.lock().events_ahead = ahead.map(|(id, _)| *id).collect();
+    }
+
     /// Takes the mark of the previous run.
     pub(crate) fn resume(&self, mark: Mark) {
         let mut judgement = self.lock();
         judgement.mark_ms = Some(mark.confirmed_ms);
         judgement.provisional_since_ms = mark.provisional_since_ms;
+        judgement.resumed_doubt = mark.provisional_since_ms.is_some();
         if !follows(self.system_ms(), mark.confirmed_ms) {
             self.confirmed.step(mark.confirmed_ms);
         }
@@ -210,16 +230,27 @@ impl NodeClock {
 
         let is_steady = judgement.is_steady(difference(proposed_ms, expected_ms));
         let is_synchronised = readings.is_synchronised && !judgement.disagrees;
-        // A clock that did not jump sides with this node's monotonic clock against a majority that did.
-        let is_unopposed = closest_ms.abs_diff(expected_ms) > NEAR_MS;
+        // A node that is silent may be the one whose clock did not jump. Neither its loss nor a restart ends a doubt.
+        let agreeing = readings
+            .voters_ms
+            .iter()
+            .filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
+        let is_unanimous = agreeing.count() == readings.voters;
+        let peers_suffice = if judgement.was_confirmed {
+            is_unanimous && is_steady
+        } else {
+            is_unanimous || !judgement.resumed_doubt
+        };
+        // A step back makes nothing due.
+        let harmless_ms = if proposed_ms < expected_ms {
+            SHORT_GAP_MS
+        } else {
+            NEAR_MS
+        };
         let confirmed_by = match witness {
             _ if judgement.was_confirmed && distance_ms <= AGREE_MS => None,
-            Some((_, by))
-                if !judgement.was_confirmed || is_synchronised || (is_steady && is_unopposed) =>
-            {
-                Some(by)
-            }
-            _ if is_restart || (is_steady && distance_ms <= SHORT_GAP_MS) => {
+            Some((_, by)) if is_synchronised || peers_suffice => Some(by),
+            _ if is_restart || (is_steady && distance_ms <= harmless_ms) => {
                 Some("the last confirmed time")
             }
             _ => None,
@@ -230,6 +261,8 @@ impl NodeClock {
             self.confirmed.follow(proposed_ms);
             self.end_doubt(judgement, "the last confirmed time");
         } else {
+            let gap = expected_ms..=proposed_ms;
+            judgement.has_eventful_gap = readings.schedule_ms.iter().any(|ms| gap.contains(ms));
             self.doubt(judgement, expected_ms, proposed_ms);
         }
         judgement.offset_ms = difference(proposed_ms, self.confirmed_ms());
@@ -422,9 +455,9 @@ impl Clock for NodeClock {
         let mut judgement = self.lock();
         let proposed_ms = self.proposed_ms(&judgement);
         // A caller may share this machine's clock. It moves the time only at a start, as earlier releases did anyway,
-        // and the time stays provisional.
+        // and only if no event is affected. The time stays provisional.
         let is_open = self.is_set() && !judgement.was_confirmed && judgement.offset_ms > 0;
-        if is_open && caller_ms.abs_diff(proposed_ms) <= ROUGH_MS {
+        if is_open && !judgement.has_eventful_gap && caller_ms.abs_diff(proposed_ms) <= ROUGH_MS {
             judgement.lent_ms += std::mem::take(&mut judgement.offset_ms).unsigned_abs();
             self.confirmed.step(proposed_ms);
         }

@@ -59,7 +59,11 @@ pub async fn start(
     if let Some(mark) = parse(&String::from_utf8_lossy(&note)) {
         clock.resume(mark);
     }
-    tokio::spawn(store_marks(Arc::clone(&clock), cluster.clone()));
+    tokio::spawn(follow_changes(
+        Arc::clone(&clock),
+        sales.clone(),
+        cluster.clone(),
+    ));
     tokio::spawn(observe(clock, sales, cluster));
     Ok(())
 }
@@ -79,11 +83,14 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
     loop {
         let is_set = clock.is_set();
         sleep(if is_set { PERIOD } else { PERIOD_UNTIL_SET }).await;
-        let Some(readings) = read_clocks(clock.system_ms(), &cluster) else {
+        let Some(mut readings) = read_clocks(clock.system_ms(), &cluster) else {
             continue;
         };
         let has_majority = readings.voters_ms.len() * 2 > readings.voters;
         let may_read_log = readings.voters > 1 || started.elapsed() > REPLAY_LIMIT;
+        if !clock.is_confirmed() {
+            readings.schedule_ms = schedule_ms(&cluster);
+        }
         clock.observe(&Readings { log_ms, ..readings });
         if !clock.is_set() && has_majority && (may_read_log || cluster.ready()) {
             log_ms = Some(last_stamp_ms(&sales, &cluster).await);
@@ -123,13 +130,34 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
     Some(readings)
 }
 
-/// Returns the latest time of any event on this node, or 0 if there is none.
-async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
-    let mut last_ms = None;
+fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
+    let map = cluster.map();
+    let times = map.sales.values().flat_map(|it| {
+        let (details, default_end_ms) = (&it.details, it.starts_at_ms.saturating_add(86_400_000));
+        [
+            details.sale_opens_at_ms,
+            details.sale_closes_at_ms,
+            it.starts_at_ms,
+            details.ends_at_ms,
+            default_end_ms,
+        ]
+    });
+    times.filter_map(|ms| u64::try_from(ms).ok()).collect()
+}
+
+/// Returns the ID and the last stamp of each event on this node. That of an archived event is 0.
+async fn stamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
+    let mut stamps = Vec::new();
     for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
         let read = sale.read_or_note(|sale, _| sale.now_ms(), |_: &ArchiveNote| Some(0));
-        last_ms = last_ms.max(Some(read.await.unwrap_or(0)));
+        stamps.push((sale.id().0, read.await.unwrap_or(0)));
     }
+    stamps
+}
+
+/// Returns the latest time of any event on this node, or 0 if there is none.
+async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
+    let mut last_ms = stamps(sales).await.iter().map(|(_, ms)| *ms).max();
     if last_ms == Some(0) {
         // All events are archived or unused.
         last_ms = cluster.trail().iter().last().map(|record| record.at_ms);
@@ -137,13 +165,19 @@ async fn last_stamp_ms(sales: &Weak<Sales>, cluster: &Cluster) -> u64 {
     last_ms.unwrap_or(0)
 }
 
-async fn store_marks(clock: Arc<NodeClock>, cluster: Cluster) {
+/// Stores the mark, and looks for events that are ahead. That wakes every sale, so it needs a reason.
+async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
+    let mut must_compare = false;
     loop {
-        let _elapsed = timeout(MARK_PERIOD, clock.changed.notified()).await;
+        must_compare |= timeout(MARK_PERIOD, clock.changed.notified()).await.is_ok();
         if let Some(mark) = clock.mark()
             && let Err(error) = cluster.write_clock_note(print(mark)).await
         {
             tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
+        }
+        if must_compare && clock.is_confirmed() && cluster.ready() {
+            clock.compare_events(&stamps(&sales).await);
+            must_compare = !clock.events_ahead().is_empty();
         }
     }
 }

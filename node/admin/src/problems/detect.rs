@@ -49,6 +49,8 @@ impl Admin {
         let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),
+            (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
+            (Kind::EVENT_CLOCK_AHEAD, self.events_ahead()),
             (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
             (
@@ -118,7 +120,6 @@ fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
     let conditions = [
         (Kind::DISK_FULL, exceeds("onsale_log_disk_full", 0.0)),
         (Kind::MASTER_KEY, exceeds("onsale_master_key_mismatch", 0.0)),
-        (Kind::CLOCK_PROVISIONAL, exceeds("onsale_clock_provisional", 0.0)),
         (Kind::CLOCK_WRONG, exceeds("onsale_clock_disagrees", 0.0)),
         (Kind::BACKUP_BEHIND, exceeds("onsale_backup_lag_seconds", BACKUP_LAG_S_MAX)),
         (Kind::DISK_LOW, is_low),

@@ -112,11 +112,14 @@ async fn holiday_is_confirmed_by_a_second_source() {
 async fn correction_in_either_direction_needs_no_restart() {
     for jump in [HOUR, -HOUR] {
         let mut node = Node::start(MARK, &[0]).await;
-        assert_eq!(node.run(10, &[jump / 6]).await, (Provisional, 0));
-        assert_eq!(node.run(10, &[jump / 6]).await, (Confirmed, jump / 6));
+        assert_eq!(node.run(99, &[HOUR / 6]).await, (Provisional, 0));
+        assert_eq!(node.run(20, &[-HOUR / 6]).await, (Confirmed, -HOUR / 6));
+        node.clock
+            .compare_events(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
+        assert_eq!(node.clock.events_ahead(), [1]);
         node.run(0, &[jump]).await;
         node.clock.hear_caller(node.at(jump));
-        assert_eq!(node.run(100, &[jump]).await, (Provisional, jump / 6));
+        assert_eq!(node.run(100, &[jump]).await, (Provisional, -HOUR / 6));
         node.readings.is_synchronised = true;
         assert_eq!(node.run(0, &[jump]).await, (Confirmed, jump));
     }
@@ -144,6 +147,9 @@ async fn running_cluster_follows_only_a_lasting_jump_of_all_clocks() {
         node.run(99, &[9 * DAY, 9 * DAY, DAY]).await,
         (Provisional, DAY)
     );
+    assert_eq!(node.run(99, &[9 * DAY; 2]).await, (Provisional, DAY));
+    let restarted = Node::start(node.clock.mark(), &[9 * DAY; 2]).await;
+    assert_eq!(restarted.clock.status().state, Provisional);
     assert_eq!(node.run(0, &[DAY; 3]).await, (Confirmed, DAY));
     assert_eq!(node.run(20, &[2 * DAY; 3]).await, (Confirmed, 2 * DAY));
 }
@@ -160,6 +166,11 @@ async fn log_that_is_ahead_does_not_advance_the_clock() {
 #[tokio::test(start_paused = true)]
 async fn caller_moves_the_time_without_confirming_it() {
     let mut node = Node::start(MARK, &[DAY]).await;
+    node.readings.schedule_ms = vec![node.at(HOUR)];
+    node.run(0, &[DAY]).await;
+    node.clock.hear_caller(node.at(DAY));
+    node.readings.schedule_ms = vec![node.at(-HOUR), node.at(2 * DAY)];
+    assert_eq!(node.run(0, &[DAY]).await, (Provisional, 0));
     node.clock.hear_caller(node.at(DAY));
     assert_eq!(node.run(99, &[DAY]).await, (Provisional, DAY));
     assert_eq!(node.clock.mark().unwrap().confirmed_ms, node.at(0));
