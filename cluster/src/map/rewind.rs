@@ -50,14 +50,15 @@ impl Map {
     pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> Rewound {
         let mut found = Rewound::default();
         self.adopt(later, adopted);
-        // A keyring needs the log level that it was written at.
-        if later.keyring.is_some() && self.log_level() < later.log_level() {
-            if self.log_level() < level::SCHEDULES {
+        if self.log_level() < later.log_level() {
+            if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS
+            {
                 self.keep_sales_open_ended();
             }
-            self.raised_to = later.raised_to;
-            found.kept("log level", [self.raised_to]);
+            found.kept("log level", [later.raised_to]);
         }
+        // Whatever is kept or reinstated needs the level that it was written at.
+        self.raised_to = self.raised_to.max(later.raised_to);
         let has_members = self.log_level() >= level::SCHEDULES;
         let Map {
             // Replaced: the restored cluster has new members, and signs passes with a new key.
@@ -79,6 +80,7 @@ impl Map {
             series,
             uploads,
             version,
+            raised_to: _,
             // Undone, except for what withdrew something.
             sales,
             listings,
@@ -90,7 +92,6 @@ impl Map {
             profiles,
             brakes,
             invitations,
-            raised_to,
         } = self;
 
         found.keep("partner", partners, &later.partners);
@@ -174,10 +175,6 @@ impl Map {
         // Each can be used once, and may have been.
         invitations.clear();
         found.undone("node invitation", later.invitations.keys());
-        found.undone(
-            "log level",
-            (*raised_to < later.raised_to).then_some(later.raised_to),
-        );
 
         drafts.into_iter().for_each(|event| self.unpublish(event));
         found
@@ -274,7 +271,7 @@ impl Rewound {
             sale_closes_at_ms,
             last_move,
             season,
-            // These are undone and listed with the files, the date and the log level that they follow from.
+            // These follow the files, the date and the log level.
             file_zone: _,
             offset: _,
             open_ended: _,

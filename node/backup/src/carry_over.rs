@@ -25,7 +25,7 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use crate::cut::{Cut, unpack};
-use crate::{converge, earlier, gap, now_ms, rewind};
+use crate::{earlier, gap, now_ms, rewind};
 
 /// Revisions go on this far beyond the last that the backup knows. A watcher's old one is then refused as too old.
 const REVISION_JUMP: u64 = 1_000_000_000;
@@ -135,6 +135,18 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                     .any(|it| cut.seen.incomplete.contains(it));
                 undone.pause("any that are missing from the backup", is_incomplete);
                 undone.pause("deletion", !later.contains_key(&event));
+                if let Some(entry) = cut
+                    .map
+                    .sales
+                    .get(&event)
+                    .filter(|_| undone.needs_pause || !undone.changes.is_empty())
+                {
+                    let start = u64::try_from(entry.starts_at_ms)
+                        .ok()
+                        .filter(|at_ms| *at_ms > 0);
+                    let start = start.map_or("no date".into(), crate::moment);
+                    mended.notes.push(format!("{:?}, {start}:", entry.name));
+                }
                 if !undone.changes.is_empty() {
                     let lost = undone.changes.join(", ");
                     mended
@@ -145,6 +157,19 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                     mended
                         .notes
                         .extend(rewind::stop_sales(event, &mut state, &mut cut.map));
+                } else if cut.awaits_reinstatement
+                    && mended
+                        .recordings
+                        .last()
+                        .is_some_and(|it| it.event_id == event)
+                    && changed.is_some_and(|last| last.phase() == Phase::Open)
+                {
+                    rewind::pause_until_reinstated(&mut state);
+                }
+                if undone.changes.iter().any(|it| it == "postponement") {
+                    mended.notes.push(format!(
+                        "buyers of event {event} were told of a new date or venue. Repeat that change, or tell them"
+                    ));
                 }
             }
             let written = snapshot::write(&state, level);
@@ -190,6 +215,13 @@ impl CarriedOver {
                 && (cut.adopted.contains(event) || !map.sales.contains_key(event))
         });
         let keys = map.keys.clone();
+        let deleted = map
+            .payment_accounts
+            .keys()
+            .filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
+        self.notes.extend(deleted.map(|name| {
+            format!("undone: deletion of payment account {name:?}. It takes no new payments")
+        }));
         let rewound = map.rewind(&cut.later_map, &adopted);
         self.revoked = keys.len() - map.keys.len();
         for (id, before) in keys {
@@ -331,7 +363,7 @@ fn carry_on(
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
     if Feature::OrderFeed.is_active_at(state.level) {
         // Whoever follows the orders is sent to their beginning.
-        state.feed.trials = converge::new_feed_epoch()?;
+        state.feed.trials = new_feed_epoch()?;
     }
     state.gate.secret = state.gate.secret.or(newest.ticket_secret());
     if let Some(last) = last.filter(|last| last.trials() == sale.trials()) {
@@ -345,6 +377,12 @@ fn carry_on(
         anyhow!("cannot restore an event because its state would be invalid: {fault}")
     })?;
     Ok(state)
+}
+
+/// Returns the epoch of a restored order feed. It is random, because a backup does not know how often it was restored.
+/// Its range is far above the epochs that were counted from 0, and leaves room to count on.
+fn new_feed_epoch() -> anyhow::Result<u32> {
+    Ok((1 << 30) + u32::from_le_bytes(random()?) / 8)
 }
 
 /// Makes the map and the groups agree where the cut fell into the creation or deletion of an event.

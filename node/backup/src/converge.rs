@@ -80,12 +80,6 @@ fn survey(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
     Ok((exchanges, imports))
 }
 
-/// Returns the epoch of a restored order feed. It is random, because a backup does not know how often it was restored.
-/// Its range is far above the epochs that were counted from 0, and leaves room to count on.
-pub fn new_feed_epoch() -> anyhow::Result<u32> {
-    Ok((1 << 30) + u32::from_le_bytes(onsale_auth::secret::random()?) / 8)
-}
-
 /// Keeps of each event the copy that came by the last move, whatever the map says: it has all orders of the others.
 fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
     let mut newest = BTreeMap::new();

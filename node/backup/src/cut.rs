@@ -36,6 +36,8 @@ pub struct Cut {
     pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
     /// The events that are restored with their last settings instead of those at the restore point.
     pub adopted: BTreeSet<u64>,
+    /// Whether events with later orders are paused until those are reinstated.
+    pub awaits_reinstatement: bool,
     pub seen: Seen,
     /// The digests that were compared on the way.
     pub digests: u64,
@@ -60,6 +62,8 @@ pub struct Seen {
     pub ahead: BTreeSet<u64>,
     /// The events in which retention erased something after the restore point.
     pub expired: BTreeSet<u64>,
+    /// The times that the log skipped when a provisional time was confirmed, by the log time at which that began.
+    skipped: BTreeMap<u64, Range<u64>>,
 }
 
 /// Returns the latest timestamp that a correct clock can have written, allowing five minutes of skew.
@@ -184,6 +188,14 @@ impl Cut {
 }
 
 impl Seen {
+    /// Returns what the log's clock showed at a time that it skipped.
+    pub fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
+        let mut gaps = self.skipped.iter();
+        let (since_ms, gap) =
+            gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
+        Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
+    }
+
     async fn note_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
         for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
             self.ahead.extend((at_ms > horizon_ms()).then_some(event));
@@ -197,6 +209,19 @@ impl Seen {
         }
         let mut scratch = Scratch::default();
         each_record(&entry.payload, |event, bytes| {
+            if record::kind_number(bytes) == CommandKind::SkipGap as u8
+                && let Ok(request) = record::decode(bytes, &mut scratch)
+                && let Command::Service(service) = request.command
+                && let Service::SkipGap { since_ms, to_ms } = *service
+            {
+                // Other batches of the entry may already have the confirmed time.
+                let parts = log::Entry::decode(entry.payload.clone())
+                    .unwrap_or_default()
+                    .parts;
+                if let Some(part) = parts.iter().find(|part| part.sale_id == event) {
+                    self.skipped.insert(since_ms, part.at_ms..to_ms);
+                }
+            }
             // Only records that came after the first release can have wishes.
             if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
                 && let Ok(request) = record::decode(bytes, &mut scratch)

@@ -14,6 +14,25 @@ use proto::log::v1 as log;
 use crate::cut::{Cut, unpack};
 use crate::reapply::{Choices, Recording, redraw};
 
+/// Raises all events to the backup's last log level, which their later orders need.
+pub fn keep_log_level(cut: &mut Cut) -> anyhow::Result<()> {
+    let level = cut.later_map.log_level();
+    for group in cut.groups.values_mut().chain(cut.later_groups.values_mut()) {
+        if cluster::level::read(group.log_level.as_ref())? >= level {
+            continue;
+        }
+        group.log_level = cluster::level::write(level);
+        for stored in &mut group.sales {
+            let mut sale = unpack(stored)?;
+            sale.raise_level(level);
+            let written = snapshot::write(&sale.export(), level);
+            (stored.contents, stored.chapters) = (written.contents, written.chapters);
+            stored.frozen.iter_mut().for_each(|it| it.journal.clear());
+        }
+    }
+    Ok(())
+}
+
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
 pub fn add_later_events(cut: &mut Cut, notes: &mut Vec<String>) -> anyhow::Result<()> {
     let known = cut.groups.values().flat_map(|state| &state.sales);

@@ -207,6 +207,16 @@ impl History {
         marks.max().map_or(0, |mark| mark.as_of_ms)
     }
 
+    /// Lets marks from a wrong clock count as made at `at_ms`. They have replaced the heads that covered the time before.
+    pub(crate) fn redate_future_marks(&mut self, at_ms: u64) {
+        let (now_ms, mut marks) = (crate::now_ms(), Vec::from_iter(self.all_marks()));
+        marks.retain(|mark| mark.as_of_ms > now_ms + CLOCKS_DIFFER_MS_MAX);
+        for Mark { index, .. } in marks {
+            let as_of_ms = at_ms.min(now_ms);
+            self.marks.push(Mark { index, as_of_ms });
+        }
+    }
+
     fn all_marks(&self) -> impl Iterator<Item = Mark> {
         let chunks = self.chunks.iter();
         let chunks = chunks.map(|(chunk, _)| (chunk.last, chunk.as_of_ms));

@@ -102,7 +102,13 @@ impl Recording {
         );
         let versions = Versions::new(&self.base, &self.recorded, current);
         let mut plan = plan::make(&versions, choices);
-        let state = assemble::state(&versions, &mut plan);
+        let mut state = assemble::state(&versions, &mut plan);
+        let is_resumed =
+            plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
+        if is_resumed && plan.report.changes_nothing() {
+            // Otherwise the caller would not install the result.
+            plan.report.changed.insert(record::TRANSFERS);
+        }
         let mut sale = Sale::restore(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
              the restore point, set that policy again",

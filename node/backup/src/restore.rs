@@ -128,6 +128,8 @@ pub(crate) async fn restore_into(
         notes.extend(holes.map(|hole| {
             format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")
         }));
+        cut.awaits_reinstatement = target.is_in_place;
+        earlier::keep_log_level(&mut cut)?;
         earlier::add_later_events(&mut cut, &mut notes)?;
         earlier::keep_events_live(&mut cut, &mut notes)?;
     }
@@ -214,6 +216,11 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64
         (None, None) => Cut::latest(backup).await?,
         (None, Some(missing)) => bail!("{missing}. With --at you can restore {}", covered(backup)?),
         (Some(at_ms), _) => {
+            let mut backup = backup.clone();
+            for history in backup.groups.values_mut() {
+                history.redate_future_marks(at_ms);
+            }
+            let backup = &backup;
             let is_covered = backup.moments()?.iter().any(|span| span.contains(at_ms));
             let at = moment(at_ms);
             ensure!(
@@ -221,7 +228,11 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(Cut, u64
                 "{at} cannot be restored: the backup covers {}",
                 covered(backup)?
             );
-            Cut::at(backup, at_ms).await?
+            let cut = Cut::at(backup, at_ms).await?;
+            match cut.seen.provisional_ms(at_ms) {
+                Some(log_ms) => Cut::at(backup, log_ms).await?,
+                None => cut,
+            }
         }
     };
     cut.find_moved(backup, complete_ms).await?;
@@ -331,10 +342,15 @@ impl Restored {
             )?,
         }
         if !self.gap.channels.is_empty() || !self.gap.recordings.is_empty() {
+            let risk = if rejoining.is_some() && !self.gap.recordings.is_empty() {
+                "events with later orders are paused"
+            } else {
+                "seats that were sold later are on sale"
+            };
             writeln!(
                 f,
                 "  before partners call: onsale ctl orders reinstate {folder}/{GAP_FILE}\n  \
-                 until then, seats that were sold later are on sale, and tickets that were refunded or used later are valid"
+                 until then, {risk}, and tickets that were refunded or used later are valid"
             )?;
         }
         write!(

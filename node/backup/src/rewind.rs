@@ -23,6 +23,9 @@ use proto::log::v1::AuditSnapshot;
 
 use crate::now_ms;
 
+/// Starts the note of an event that only waits for its later orders. Staff see it, and a merge recognises it.
+const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`] ";
+
 /// Compares an event at the restore point with its last state.
 pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
     let opens_by_itself = opens_by_itself(state);
@@ -30,14 +33,15 @@ pub fn event(state: &mut SaleState, last: &SaleState, undone: &mut Undone) {
         // These never change.
         venue: _,
         hash_seed: _,
-        // These describe the log, which starts again. The map lists an undone level.
+        // These describe the log, which starts again.
         now_ms: _,
         digest: _,
-        level: _,
         ended: _,
         successes: _,
         rejections: _,
         watermarks: _,
+        // Kept by `earlier::keep_log_level`.
+        level: _,
         // Kept or advanced by `carry_over::carry_on`.
         revision: _,
         feed: FeedState {
@@ -185,6 +189,8 @@ fn sale_rules(then: &SaleRules, last: &SaleRules, undone: &mut Undone) {
 fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone) {
     let AfterSaleState {
         desk,
+        // Unsent messages are reinstated.
+        news,
         // Listed with their contacts, in `personal_data`.
         reminders: _,
         // Counts recent orders for the fraud checks, which go on from the restore point.
@@ -198,7 +204,6 @@ fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone)
         voucher_labels: _,
         transfers: _,
         unusual: _,
-        news: _,
         forfeits: _,
         groups: _,
         gatherings: _,
@@ -225,6 +230,10 @@ fn after_sale(then: &AfterSaleState, last: &AfterSaleState, undone: &mut Undone)
         imports: _,
         rebookings: _,
     } = desk;
+    undone.list(
+        "history of sent messages",
+        !last.desk.positions.is_empty() && news.len() != last.news.len(),
+    );
     let (last, plain) = (&last.desk, Policy::default());
     let [then, later] =
         [policies, &last.policies].map(|all| all.last().map_or(&plain, |(_, it)| &**it));
@@ -424,6 +433,9 @@ fn opens_by_itself(state: &SaleState) -> bool {
 
 /// Keeps an event from selling, now and by its schedule. Returns a line for the operator if that changes anything.
 pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<String> {
+    if let Some(note) = state.note.strip_prefix(AWAITING) {
+        state.note = note.to_owned();
+    }
     let is_draft = map.listings.get(&event).is_some_and(|it| it.0.is_draft);
     let opens_ms = map
         .sales
@@ -451,6 +463,27 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     Some(format!(
         "event {event} is paused. Review it, then run `onsale ctl events resume {event}`"
     ))
+}
+
+/// Keeps the seats of later orders from being sold again. `resume_reinstated` ends this pause.
+pub fn pause_until_reinstated(state: &mut SaleState) {
+    if state.phase == Phase::Open || opens_by_itself(state) {
+        state.phase = Phase::Paused;
+        state.note.insert_str(0, AWAITING);
+    }
+}
+
+/// Returns whether the event was waiting for its later orders.
+pub fn resume_reinstated(state: &mut SaleState) -> bool {
+    let Some(note) = state.note.strip_prefix(AWAITING) else {
+        return false;
+    };
+    state.note = note.to_owned();
+    state.revision.0 += 1;
+    if state.phase == Phase::Paused {
+        state.phase = Phase::Open;
+    }
+    true
 }
 
 /// Undoes the later records of the cluster's audit log, because they seal events' records that are undone too. Keeps the

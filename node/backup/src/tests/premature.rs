@@ -110,3 +110,37 @@ async fn latest_state_gets_its_time_contacts_and_holds_back() {
     assert_eq!(sale.vault().held(), 2);
     assert!(domain::invariants::check(&sale).is_empty());
 }
+
+#[tokio::test]
+async fn quiet_time_before_a_jump_can_be_restored() {
+    let place = Place::selling(Vec::new(), Vec::new());
+    let (point, folder) = (
+        super::carry_over::at(COMPLETE_MS + 60_000),
+        place.folder.path().join("data"),
+    );
+    assert!(
+        restore::restore(&place.backup(), &point, &folder)
+            .await
+            .is_err()
+    );
+    for (group, index) in [(0, 6), (1, 7), (2, 1)] {
+        place.log_until(group, index, now_ms() + YEAR_MS, [Bytes::new()]);
+    }
+    let restored = restore::restore(&place.backup(), &point, &folder).await;
+    assert_eq!(restored.unwrap().orders(), 2);
+}
+
+#[tokio::test]
+async fn point_in_provisional_time_excludes_what_came_after_it() {
+    use super::carry_over::{BEGUN_MS, MOMENT_MS, at};
+    let place = Place::selling(Vec::new(), Vec::new());
+    let (since_ms, to_ms) = (BEGUN_MS, COMPLETE_MS + YEAR_MS);
+    let raise = Body::RaiseLevel(cluster::level::write(cluster::level::HIGHEST).unwrap());
+    let skip = command(COMPLETE_MS, 13, Service::SkipGap { since_ms, to_ms }.into());
+    place.log_until(1, 7, to_ms, [(COMPLETE_MS, raise), skip].map(sale_entry));
+    place.log_until(0, 6, to_ms, [Bytes::new()]);
+    place.log_until(2, 1, to_ms, [Bytes::new()]);
+    let folder = place.folder.path().join("data");
+    let restored = restore::restore(&place.backup(), &at(MOMENT_MS + YEAR_MS), &folder).await;
+    assert_eq!(restored.unwrap().orders(), 1);
+}

@@ -280,3 +280,21 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
     );
     assert!(notes.contains("privacy terms"), "{notes}");
 }
+
+#[tokio::test]
+async fn orders_after_an_upgrade_are_recorded() {
+    use super::carry_over::{LATER_MS, at, sale_entry};
+    let level = || cluster::level::write(cluster::level::HIGHEST).unwrap();
+    let place = Place::selling(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
+    place.log(
+        1,
+        7,
+        [sale_entry((LATER_MS, log::part::Body::RaiseLevel(level())))],
+    );
+    let folder = place.folder.path().join("data");
+    let restored = restore::restore(&place.backup(), &at(MOMENT_MS), &folder)
+        .await
+        .unwrap();
+    assert_eq!(restored.gap.recordings.len(), 1);
+    assert!(restored.to_string().contains("kept: log level"));
+}

@@ -112,7 +112,7 @@ fn restore_keeps_the_latest_key_of_a_payment_account() {
     let heir = Heir::of(&old);
     must_say(
         &heir.restore(text(store.path()), Some(at_ms)).unwrap(),
-        "payment accounts were changed later",
+        "kept: payment account \"own\"",
     );
     call(&heir.start(), "POST", &format!("{path}/test"), json!({}));
 }
