@@ -36,6 +36,10 @@ pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
     first.context("the backup lists no active node. Restore without --in-place")
 }
 
+pub fn has_backup(store: &Store) -> anyhow::Result<bool> {
+    Ok(store.get(layout::CLUSTER)?.is_some() || claim::has_parts(store)?)
+}
+
 /// Restores the first node. `next` is the store that the restored cluster will back up to.
 pub async fn restore(
     backup: &Backup,
@@ -45,7 +49,7 @@ pub async fn restore(
 ) -> anyhow::Result<Outcome> {
     if let Some(next) = next {
         ensure!(
-            next.get(layout::CLUSTER)?.is_none() && !claim::has_parts(&next)?,
+            !has_backup(&next)?,
             "{next} already contains a backup, and the restored cluster needs its own. Nothing was changed. \
              Pass an empty location with --backup-to"
         );

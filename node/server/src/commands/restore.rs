@@ -33,6 +33,9 @@ pub struct Args {
     /// An empty location for the restored cluster's backup. It replaces backup.to in the configuration file.
     #[arg(long, value_name = "BACKUP", requires = "in_place", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub backup_to: Option<String>,
+    /// Restore --from another backup although the cluster has its own at backup.to. Orders that only that one has are lost.
+    #[arg(long, requires = "in_place")]
+    pub accept_data_loss: bool,
     #[command(flatten)]
     pub master_key: super::key_test::KeyFile,
     /// The data directory, which must be empty or absent without --in-place. It is for the node in --config, or by
@@ -48,7 +51,16 @@ fn read_moment(text: &str) -> Result<u64, &'static str> {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let begun = Instant::now();
-    let (backup, config) = args.source.open()?;
+    let (backup, config) = args.source.open().map_err(|error| {
+        if args.in_place && args.source.from.is_none() {
+            error.context(
+                "cannot open backup.to. If this command has already changed it, start the node, or pass the old \
+                 location with --from to restore again",
+            )
+        } else {
+            error
+        }
+    })?;
     let options = Options {
         at_ms: args.at,
         node: config.as_ref().map(|Config { node, .. }| NodeEntry {
@@ -94,13 +106,28 @@ fn replace(
         config.node.data_dir.display()
     );
     let mut next = config.backup.clone();
-    next.to = args.backup_to.clone().unwrap_or(next.to);
+    match &args.backup_to {
+        Some(to) if to.contains("://") => next.to.clone_from(to),
+        // The node may have another working directory.
+        Some(to) => next.to = std::path::absolute(to)?.display().to_string(),
+        None => {}
+    }
     let from = args.source.from.as_ref().unwrap_or(&config.backup.to);
     ensure!(
-        Path::new(&next.to) != Path::new(from),
+        !next.is_on() || resolve(next.to.as_ref())? != resolve(from.as_ref())?,
         "the restored cluster cannot back up to {from}, which it is restored from. Nothing was changed. \
          Pass the old location with --from, and an empty one with --backup-to"
     );
+    if let Some(own) = Store::configured(&config.backup)?
+        && next.to != config.backup.to
+        && resolve(from.as_ref())? != resolve(config.backup.to.as_ref())?
+    {
+        ensure!(
+            args.accept_data_loss || !in_place::has_backup(&own).unwrap_or(false),
+            "this cluster has its own backup at {own}, which may have orders that {from} lacks. They would be lost, \
+             and their seats sold again. Nothing was changed. Omit --from, or pass --accept-data-loss"
+        );
+    }
     let cannot_edit = || {
         format!(
             "cannot change backup.to in {}. Set it yourself, and pass the old location with --from",
@@ -140,6 +167,15 @@ fn replace(
     };
     if let Some(old) = set_aside {
         print(format_args!("the old data is in {}", old.display()))?;
+        let gap = old.join(onsale_backup::gap::GAP_FILE);
+        let earlier =
+            serde_json::from_slice::<onsale_api::gap::Gap>(&fs::read(&gap).unwrap_or_default());
+        if earlier.is_ok_and(|it| !it.channels.is_empty()) {
+            print(format_args!(
+                "WARNING: {} has orders from an earlier restore. Reinstate it too, unless you already have",
+                gap.display()
+            ))?;
+        }
     }
     if let Some((text, mut opened)) = edit {
         let written = opened

@@ -66,6 +66,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
     let config = backed_up_to(&before);
     let mut local = crate::nodes::start(3, config.clone());
     let event = open_event(&local);
+    let at = show(moment_between());
     sell(&local, event, 0);
     until_covered(&config);
     let folders = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
@@ -85,13 +86,13 @@ fn restore_in_place_needs_one_command_on_each_node() {
             .concat(),
         )
     };
-    let flags = ["--backup-to", text(&after)];
+    let flags = ["--backup-to", text(&after), "--at", &at];
     for folder in &folders {
         must_say(&restore(folder, &flags).unwrap_err(), "Stop the node first");
     }
     (0..3).for_each(|node| local.kill(node));
     must_say(&restore(&folders[0], &[]).unwrap_err(), "--backup-to");
-    let too_early = [&flags[..], &["--at", "2001-01-01T00:00Z"]].concat();
+    let too_early = [&flags[..2], &["--at", "2001-01-01T00:00Z"]].concat();
     must_say(
         &restore(&folders[0], &too_early).unwrap_err(),
         "the backup covers",
@@ -113,7 +114,22 @@ fn restore_in_place_needs_one_command_on_each_node() {
         let groups = local.api().groups().ok()?;
         (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
     });
+    assert_eq!(
+        call(&local, "GET", &format!("/v1/events/{event}"), json!({}))["phase"],
+        "paused"
+    );
+    ctl(
+        &local,
+        &["orders", "reinstate", text(&folders[0].join("gap.json"))],
+    )
+    .unwrap();
     sell(&local, event, 1);
     assert_eq!(sold(&local, event), 2);
     until_covered(&backed_up_to(&after));
+    let third = store.path().join("third");
+    let stale = ["--from", text(&before), "--backup-to", text(&third)];
+    must_say(
+        &restore(&folders[0], &stale).unwrap_err(),
+        "--accept-data-loss",
+    );
 }
