@@ -29,6 +29,8 @@ pub const MESSAGES: &[&str] = &[
     "FindEnvelopesRequest",
     "TakeOverRequest",
     "TakeStepRequest",
+    "GetKeyStatusRequest",
+    "RelayShopRequest",
 ];
 
 /// The first byte says which message the rest is.
@@ -57,7 +59,9 @@ pub fn run(data: &[u8]) {
         10 => message::<pb::ReplaceNodeRequest>(bytes),
         11 => message::<pb::FindEnvelopesRequest>(bytes),
         12 => message::<pb::TakeOverRequest>(bytes),
-        _ => message::<pb::TakeStepRequest>(bytes),
+        13 => message::<pb::TakeStepRequest>(bytes),
+        14 => message::<pb::GetKeyStatusRequest>(bytes),
+        _ => message::<pb::RelayShopRequest>(bytes),
     }
 }
 
