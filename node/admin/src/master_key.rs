@@ -83,6 +83,14 @@ impl Admin {
                 .find(|it| it.key_id != 0 && !it.is_mismatched);
             keyring.key_ids.extend(matching.map(|it| it.key_id));
         }
+        // If no node has the key, the data still names it.
+        let mut sales = router.sales.all().into_iter();
+        while keyring.key_ids.is_empty()
+            && let Some(sale) = sales.next()
+        {
+            let keys = envelope_keys(&sale, 0).await;
+            keyring.key_ids.extend(keys.and_then(|(first, _)| first));
+        }
         let nodes = map.nodes.keys().zip(answers);
         let nodes =
             Vec::from_iter(nodes.map(|(id, status)| describe(*id, status, &keyring.key_ids)));

@@ -25,7 +25,7 @@ pub enum Verb {
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
-    let (key, advice) = match verb {
+    let (key, advice): (MasterKey, _) = match verb {
         Verb::Show => (client.get(PATH)?, ""),
         Verb::Rotate => (
             rotate(client)?,
@@ -37,6 +37,11 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
             "\nA shop with shop.secrets or ONSALE_SHOP_SECRETS keeps its links until you replace those secrets.",
         ),
     };
+    if matches!(verb, Verb::RevokeLinks) && key.retired_key_ids.is_empty() {
+        eprintln!(
+            "warning: the master key was never rotated. If it has leaked, rotate it and revoke the links again"
+        );
+    }
     let mut shown = report(
         serde_json::to_value(key)?,
         "key_id retired_key_ids is_finished link_revocations",
@@ -51,13 +56,21 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Shown> {
 
 fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
     let mut key: MasterKey = client.get(PATH)?;
+    for node in &key.nodes {
+        if let Some(why) = &node.file_error {
+            bail!(
+                "node {} cannot read its master key file: {why}",
+                node.node_id
+            );
+        }
+    }
     let remaining = |key: &MasterKey| key.nodes.iter().map(|node| node.remaining).sum::<u64>();
     if let Some(key_id) = key.nodes.iter().find_map(|node| node.new_key_id.clone()) {
         key = client.post(&format!("{PATH}/rotate"), &RotateMasterKey { key_id })?;
     } else if key.retired_key_ids.is_empty() || remaining(&key) == 0 {
         bail!(
-            "no node has a new key. Generate one with `openssl rand -hex 32`, add it as the last line of every \
-             node's master key file, and check with `onsale ctl master-key show`"
+            "no node has a new key, and nothing is left to rewrap. To start a rotation, generate a key with \
+             `openssl rand -hex 32`, and add it as the last line of every node's master key file"
         );
     }
     let (mut before, mut changed_at) = (remaining(&key), Instant::now());

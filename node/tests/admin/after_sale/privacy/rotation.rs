@@ -16,6 +16,9 @@ fn rotation_needs_every_node_and_outlives_the_old_key() {
     night.local.reconfigure(2, named).unwrap();
     night.revive(2);
 
+    fs::write(&shared, format!("{}{new}", old.trim())).unwrap();
+    let refusal = night.run(0, "ctl master-key rotate", "").stderr;
+    assert!(String::from_utf8_lossy(&refusal).contains("digits on each line"));
     fs::write(&shared, format!("{old}{new}")).unwrap();
     until("the rotation is refused", || {
         let refusal = night.run(0, "ctl master-key rotate", "").stderr;
