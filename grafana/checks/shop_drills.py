@@ -120,7 +120,7 @@ class ShopDrill(Drill):
 
         def ask() -> None:
             with suppress(OSError):
-                browser.open(f"http://{self.shop}/en/e/{self.event}/tickets", b"quantity=2", timeout=60).close()
+                browser.open(f"http://{self.shop}/en/e/{self.event}/tickets", b"quantity=2", timeout=20).close()
 
         while not self.ended.wait(2):
             threading.Thread(target=ask, daemon=True).start()

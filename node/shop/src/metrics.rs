@@ -1,10 +1,9 @@
 //! Measures the shop: its health, its responses, the steps of a purchase, and its calls to the engine.
 
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use prometheus::{
-    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry,
+    Histogram, HistogramTimer, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry,
     register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
     register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };
@@ -172,12 +171,13 @@ impl Metrics {
             .inc();
     }
 
-    pub fn observe_latency(&self, series: &RouteSeries, took: Duration) {
+    /// The timer records when it is dropped, so a request also counts if the buyer gives up waiting.
+    pub fn time_request(&self, series: &RouteSeries) -> HistogramTimer {
         let labels = [series.method, series.route];
         series
             .seconds
             .get_or_init(|| self.seconds.with_label_values(&labels))
-            .observe(took.as_secs_f64());
+            .start_timer()
     }
 
     pub fn count_step(&self, step: Step, outcome: Outcome) {

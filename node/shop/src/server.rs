@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, LazyLock, Once};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
@@ -121,10 +121,8 @@ impl Server {
             let routes: &'static Routes = self.0.routes;
             let route = routes.find(head.uri.path(), head.method == Method::POST);
             let series = route.map_or(&self.0.unrouted, |route| &self.0.series[route.index]);
-            let began = Instant::now();
-            let response = self.dispatch(route, head, body, peer).boxed().await;
-            self.0.metrics.observe_latency(series, began.elapsed());
-            (series, response)
+            let _timer = self.0.metrics.time_request(series);
+            (series, self.dispatch(route, head, body, peer).boxed().await)
         };
         self.0
             .metrics

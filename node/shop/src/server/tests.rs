@@ -10,6 +10,7 @@ static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
     let mut routes = Routes::default();
     routes.public("/", 600, form);
     routes.get("/form", form);
+    routes.get("/stuck", |_| std::future::pending::<Reply>());
     routes.post("/form/send", submit);
     routes
 });
@@ -162,6 +163,27 @@ async fn requests_are_counted_by_route_unless_a_proxy_takes_them_elsewhere() {
             "{series}: {text}"
         );
     }
+}
+
+#[tokio::test]
+async fn abandoned_request_is_timed() {
+    let rig = Rig::start().await;
+    let until_count = async |count: u32| {
+        let line = format!(r#"seconds_count{{method="GET",route="/stuck"}} {count}"#);
+        for _ in 0..3000 {
+            let text = prometheus::TextEncoder::new().encode_to_string(&rig.registry.gather());
+            if text.unwrap().contains(&line) {
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        panic!("no {line}");
+    };
+    tokio::select! {
+        response = rig.send("GET /en/stuck", "", "") => panic!("{response}"),
+        () = until_count(0) => {}
+    }
+    until_count(1).await;
 }
 
 #[tokio::test]
