@@ -99,15 +99,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
             erase(&mut sale, gone);
             begun.extend((sale.phase() != Phase::Announced).then_some(event));
             let is_cancelled = |sale: &Sale| sale.desk().fate == EventStatus::Cancelled;
-            if changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale) {
-                mended.manual_steps.push(format!(
-                    "pause event {event} now, and cancel it again after `orders reinstate`"
-                ));
-                mended.notes.push(format!(
-                    "event {event} was cancelled after the restore point. Run `orders reinstate` \
-                     before you cancel it again or resume it"
-                ));
-            }
+            let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
             let undone = rewound.events.entry(event).or_default();
             let mut state = carry_on(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             if let Some(last) = changed
@@ -171,6 +163,15 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                         "buyers of event {event} were told of a new date or venue. Repeat that change, or tell them"
                     ));
                 }
+            }
+            if was_cancelled {
+                mended.manual_steps.push(format!(
+                    "pause event {event} now, and cancel it again after `orders reinstate`"
+                ));
+                mended.notes.push(format!(
+                    "event {event} was cancelled after the restore point. Run `orders reinstate` \
+                     before you cancel it again or resume it"
+                ));
             }
             let written = snapshot::write(&state, level);
             let log::SaleSnapshot {
