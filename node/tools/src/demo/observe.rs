@@ -19,7 +19,7 @@ const PROGRAM: &str = "prometheus";
 /// In which it listens.
 const STARTS_WITHIN: Duration = Duration::from_secs(10);
 
-const ALARMS: [(&str, &str); 5] = [
+const ALARMS: [(&str, &str); 6] = [
     (
         "cluster.yaml",
         include_str!("../../assets/alerts/cluster.yaml"),
@@ -27,6 +27,7 @@ const ALARMS: [(&str, &str); 5] = [
     ("node.yaml", include_str!("../../assets/alerts/node.yaml")),
     ("queue.yaml", include_str!("../../assets/alerts/queue.yaml")),
     ("sale.yaml", include_str!("../../assets/alerts/sale.yaml")),
+    ("shop.yaml", include_str!("../../assets/alerts/shop.yaml")),
     ("slo.yaml", include_str!("../../assets/alerts/slo.yaml")),
 ];
 
@@ -48,6 +49,7 @@ const PAGES: &[(&str, &str)] = pages![
     "breaker-open.md",
     "calls-shed.md",
     "certificate-ends.md",
+    "clock.md",
     "disk-filling.md",
     "disk-full.md",
     "email-not-sent.md",
@@ -59,6 +61,7 @@ const PAGES: &[(&str, &str)] = pages![
     "index-down.md",
     "index-lag.md",
     "leadership-restless.md",
+    "master-key-mismatch.md",
     "money-unmatched.md",
     "node-down.md",
     "node-given-up.md",
@@ -80,6 +83,8 @@ const PAGES: &[(&str, &str)] = pages![
     "seats-oversold.md",
     "sell-errors-burn.md",
     "shedding.md",
+    "shop-cannot-sell.md",
+    "shop-errors.md",
     "slow-answers-burn.md",
     "standby-behind.md",
     "watchdog.md",
