@@ -417,8 +417,8 @@ async fn a_change_of_a_later_version_stops_the_replica() {
     // The same, saying in a field of the node what this version does not know.
     let mut said_more = known;
     said_more.extend_from_slice(&[0xa0, 0x06, 0x01]);
-    // A change of a kind that is not known: its field, 100, is all that it says.
-    let unknown_change: [u8; 5] = [0x0a, 0x03, 0xa2, 0x06, 0x00];
+    // A change of a kind that is not known: its field, 2047, is all that it says.
+    let unknown_change: [u8; 5] = [0x0a, 0x03, 0xfa, 0x7f, 0x00];
     for later in [said_more, unknown_change.to_vec()] {
         let (map, delivered) = deliver(later).await;
         let fault = delivered.expect_err("it went on without the change");
