@@ -65,6 +65,11 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
     }
 
     let in_flight = earlier::seasons_in_flight(&cut.groups)?;
+    let awaiting_seasons = if cut.groups == cut.later_groups {
+        BTreeSet::new()
+    } else {
+        earlier::events_awaiting_seasons(&cut.later_groups)?
+    };
     let mut begun = cut.adopted.clone();
     for (group, state) in &mut cut.groups {
         let log::GroupSnapshot {
@@ -119,7 +124,13 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                 let lines = gap::between(event, Some(&sale), last, &cut.seen);
                 let last = last.export();
                 rewind::event(&mut state, &last, undone);
+                let placed_ms = Vec::from_iter(last.orders.iter().map(|it| it.placed_at_ms));
                 mended.add_later(event, &mut state, last, lines, &in_flight)?;
+                // Events are reinstated one by one, and a pause does not stop the part of a season ticket.
+                let recorded = mended.recordings.last().map(|it| it.event_id);
+                if recorded == Some(event) && awaiting_seasons.contains(&event) {
+                    earlier::reserve_numbers(&mut state, &placed_ms);
+                }
             }
             if homes.get(&event) == Some(group) {
                 let is_incomplete = [ROOT_GROUP, *group]

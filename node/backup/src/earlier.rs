@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::snapshot;
 use cluster::types::GroupId;
-use domain::after_sale::{AfterSaleHeader, AfterSaleState};
+use domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
 use domain::season::PURCHASE;
 use domain::state::SaleState;
 use domain::vault::VaultState;
@@ -12,7 +12,7 @@ use domain::{Feature, Sale};
 use proto::log::v1 as log;
 
 use crate::cut::{Cut, unpack};
-use crate::reapply::{Choices, Recording, redraw};
+use crate::reapply::{Choices, Recording, placeholder, redraw};
 
 /// Raises all events to the backup's last log level, which their later orders need.
 pub fn keep_log_level(cut: &mut Cut) -> anyhow::Result<()> {
@@ -165,6 +165,37 @@ pub fn seasons_in_flight(
         }
     }
     Ok(orders)
+}
+
+/// Returns the events in which another event may still complete a season ticket, because its purchase or its payment is
+/// open.
+pub fn events_awaiting_seasons(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> anyhow::Result<BTreeSet<u64>> {
+    let mut events = BTreeSet::new();
+    for stored in groups.values().flat_map(|state| &state.sales) {
+        let state = unpack(stored)?.export();
+        for (_, season) in &state.seasons {
+            if season.round == PURCHASE && !season.is_at_rest() {
+                events.extend(season.others.iter().map(|event| event.0));
+            }
+        }
+        for payment in state.payments.iter().filter(|it| it.is_open) {
+            if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
+                events.extend(parts.iter().skip(1).map(|(event, _)| event.0));
+            }
+        }
+    }
+    Ok(events)
+}
+
+/// Fills the numbers of later orders with placeholders, which reinstated orders replace. `placed_ms` has the time of
+/// every order in the backup.
+pub fn reserve_numbers(state: &mut SaleState, placed_ms: &[u64]) {
+    for (number, &at_ms) in (0..).zip(placed_ms).skip(state.orders.len()) {
+        state.orders.push(placeholder(number, at_ms));
+        state.now_ms = state.now_ms.max(at_ms);
+    }
 }
 
 /// Records what came later. Whatever would become an order by itself would take a later order's number, so season tickets

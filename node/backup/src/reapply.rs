@@ -29,6 +29,7 @@ use proto::log::v1 as log;
 
 use self::record::Versions;
 
+pub(crate) use self::record::placeholder;
 pub(crate) use self::seats::redraw;
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use domain::Sale;
 use domain::command::{Command, Service};
-use domain::ids::{PartnerId, SeatRef};
+use domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
 use domain::outcome::Outcome;
 use domain::price::List;
 use domain::rejection::Phase;
@@ -14,7 +14,7 @@ use domain::vault::Terms;
 use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
-use super::carry_over::{BEGUN_MS, EVENT, MOMENT_MS};
+use super::carry_over::{BEGUN_MS, COMPLETE_MS, EVENT, MOMENT_MS, purchase, sale_entry};
 use super::*;
 use crate::carry_over::{apply, mend};
 use crate::cut::{Cut, unpack};
@@ -71,6 +71,37 @@ impl Story {
 
 const BEFORE: std::ops::Range<usize> = 0..2;
 const LATER: std::ops::Range<usize> = 1..2;
+
+#[tokio::test]
+async fn unfinished_season_ticket_cannot_take_the_number_of_a_later_order() {
+    let place = Place::selling(Vec::new(), Vec::new());
+    let [hold, _] = purchase(COMPLETE_MS, 9);
+    place.log(1, 7, [sale_entry(hold)]);
+    let latest = Cut::latest(&place.backup()).await.unwrap();
+    let mut first = unpack(&latest.groups[&1].sales[0]).unwrap();
+    let buy = Service::BuySeason {
+        hold: HoldId(9),
+        order: OrderId(9),
+        events: [1, EVENT].map(SaleId).into(),
+        payment: Default::default(),
+    };
+    let outcome = apply(&mut first, PartnerId(1), buy.into());
+    assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+    let Story(mut cut) = Story::new().await;
+    cut.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
+        sale_id: 1,
+        ..actors::codec::snapshot::write(&first.export(), 2)
+    }];
+
+    let mended = mend(&mut cut).unwrap();
+    let [restored, last] =
+        [&cut.groups, &cut.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
+    assert_eq!(restored.orders.len(), last.orders.len());
+    assert_ne!(restored.orders, last.orders);
+    let recording = crate::reapply::Recording::decode(&mended.recordings[0].recording).unwrap();
+    let (merged, _) = recording.merge(&restored, &Default::default()).unwrap();
+    assert_eq!(merged.export().orders, last.orders);
+}
 
 fn draft() -> Change {
     Change::PutListing(log::PutListing {
