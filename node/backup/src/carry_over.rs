@@ -65,10 +65,10 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
     }
 
     let in_flight = earlier::seasons_in_flight(&cut.groups)?;
-    let awaiting_seasons = if cut.groups == cut.later_groups {
-        BTreeSet::new()
+    let awaited = if cut.groups == cut.later_groups {
+        BTreeMap::new()
     } else {
-        earlier::events_awaiting_seasons(&cut.later_groups)?
+        earlier::awaited_seasons(&cut.later_groups)?
     };
     let mut begun = cut.adopted.clone();
     for (group, state) in &mut cut.groups {
@@ -124,13 +124,7 @@ pub fn mend(cut: &mut Cut) -> anyhow::Result<CarriedOver> {
                 let lines = gap::between(event, Some(&sale), last, &cut.seen);
                 let last = last.export();
                 rewind::event(&mut state, &last, undone);
-                let placed_ms = Vec::from_iter(last.orders.iter().map(|it| it.placed_at_ms));
-                mended.add_later(event, &mut state, last, lines, &in_flight)?;
-                // Events are reinstated one by one, and a pause does not stop the part of a season ticket.
-                let recorded = mended.recordings.last().map(|it| it.event_id);
-                if recorded == Some(event) && awaiting_seasons.contains(&event) {
-                    earlier::reserve_numbers(&mut state, &placed_ms);
-                }
+                mended.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
             }
             if homes.get(&event) == Some(group) {
                 let is_incomplete = [ROOT_GROUP, *group]
@@ -265,8 +259,13 @@ impl CarriedOver {
         last: domain::state::SaleState,
         lines: Vec<Line>,
         in_flight: &BTreeSet<u128>,
+        awaited: &BTreeMap<u64, BTreeSet<u128>>,
     ) -> anyhow::Result<()> {
+        let placed_ms = Vec::from_iter(last.orders.iter().map(|it| it.placed_at_ms));
         if let Some(recording) = earlier::record(state, last, in_flight) {
+            if let Some(orders) = awaited.get(&event) {
+                earlier::prepare_for_seasons(state, &recording, orders, &placed_ms);
+            }
             self.recordings.push(Recorded {
                 event_id: event,
                 ids: lines.iter().map(Line::id).collect(),

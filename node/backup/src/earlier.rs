@@ -167,31 +167,42 @@ pub fn seasons_in_flight(
     Ok(orders)
 }
 
-/// Returns the events in which another event may still complete a season ticket, because its purchase or its payment is
-/// open.
-pub fn events_awaiting_seasons(
+/// Returns for each event the season tickets that another event may still complete, because their purchase or their
+/// payment is open.
+pub fn awaited_seasons(
     groups: &BTreeMap<GroupId, log::GroupSnapshot>,
-) -> anyhow::Result<BTreeSet<u64>> {
-    let mut events = BTreeSet::new();
+) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
+    let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
         let state = unpack(stored)?.export();
-        for (_, season) in &state.seasons {
+        for (order, season) in &state.seasons {
             if season.round == PURCHASE && !season.is_at_rest() {
-                events.extend(season.others.iter().map(|event| event.0));
+                for event in &season.others {
+                    awaited.entry(event.0).or_default().insert(order.0);
+                }
             }
         }
         for payment in state.payments.iter().filter(|it| it.is_open) {
             if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
-                events.extend(parts.iter().skip(1).map(|(event, _)| event.0));
+                for (event, _) in parts.iter().skip(1) {
+                    awaited.entry(event.0).or_default().insert(payment.order.0);
+                }
             }
         }
     }
-    Ok(events)
+    Ok(awaited)
 }
 
-/// Fills the numbers of later orders with placeholders, which reinstated orders replace. `placed_ms` has the time of
+/// Prepares an event for season tickets that may reach it before it is reinstated, which a pause does not prevent. Their
+/// parts take their recorded state, and placeholders reserve the numbers of later orders. `placed_ms` has the time of
 /// every order in the backup.
-pub fn reserve_numbers(state: &mut SaleState, placed_ms: &[u64]) {
+pub fn prepare_for_seasons(
+    state: &mut SaleState,
+    recording: &Recording,
+    orders: &BTreeSet<u128>,
+    placed_ms: &[u64],
+) {
+    merge_only(state, recording, orders);
     for (number, &at_ms) in (0..).zip(placed_ms).skip(state.orders.len()) {
         state.orders.push(placeholder(number, at_ms));
         state.now_ms = state.now_ms.max(at_ms);
@@ -214,14 +225,7 @@ pub fn record(
         .iter()
         .any(|(order, _)| in_flight.contains(&order.0))
     {
-        let choices = Choices {
-            skipped: &recording.ids() - in_flight,
-            allows_new_codes: false,
-        };
-        // One that does not fit alone is left to the running cluster.
-        if let Ok((sale, _)) = recording.merge(state, &choices) {
-            *state = sale.export();
-        }
+        merge_only(state, &recording, in_flight);
     }
     let ids = |state: &SaleState| Vec::from_iter(state.orders.iter().map(|order| order.id));
     if ids(state) != ids(&last) {
@@ -230,6 +234,17 @@ pub fn record(
             .retain(|it| !it.is_open || !it.charges.is_empty());
     }
     Recording::new(state.clone(), last)
+}
+
+/// Reinstates some orders at once. One that does not fit alone is left to the running cluster.
+fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u128>) {
+    let choices = Choices {
+        skipped: &recording.ids() - orders,
+        allows_new_codes: false,
+    };
+    if let Ok((sale, _)) = recording.merge(state, &choices) {
+        *state = sale.export();
+    }
 }
 
 /// Gives a cluster with one sale group a second: a recording is installed by a move.

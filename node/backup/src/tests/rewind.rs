@@ -73,12 +73,13 @@ const BEFORE: std::ops::Range<usize> = 0..2;
 const LATER: std::ops::Range<usize> = 1..2;
 
 #[tokio::test]
-async fn unfinished_season_ticket_cannot_take_the_number_of_a_later_order() {
+async fn unfinished_season_ticket_meets_its_recorded_part_and_takes_no_later_number() {
     let place = Place::selling(Vec::new(), Vec::new());
     let [hold, _] = purchase(COMPLETE_MS, 9);
     place.log(1, 7, [sale_entry(hold)]);
     let latest = Cut::latest(&place.backup()).await.unwrap();
     let mut first = unpack(&latest.groups[&1].sales[0]).unwrap();
+    let mut other = first.clone();
     let buy = Service::BuySeason {
         hold: HoldId(9),
         order: OrderId(9),
@@ -87,7 +88,13 @@ async fn unfinished_season_ticket_cannot_take_the_number_of_a_later_order() {
     };
     let outcome = apply(&mut first, PartnerId(1), buy.into());
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
-    let Story(mut cut) = Story::new().await;
+    for (_, pin) in first.season_errand(OrderId(9)).unwrap().asks {
+        apply(&mut other, PartnerId(0), pin.into());
+    }
+    other.raise_level(cluster::level::HIGHEST);
+    let mut story = Story::new().await;
+    story.edit(LATER, |sale| sale.clone_from(&other));
+    let Story(mut cut) = story;
     cut.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
         sale_id: 1,
         ..actors::codec::snapshot::write(&first.export(), 2)
@@ -98,6 +105,8 @@ async fn unfinished_season_ticket_cannot_take_the_number_of_a_later_order() {
         [&cut.groups, &cut.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap().export());
     assert_eq!(restored.orders.len(), last.orders.len());
     assert_ne!(restored.orders, last.orders);
+    assert_eq!(restored.seasons.len(), 1);
+    assert_eq!(restored.seasons, last.seasons);
     let recording = crate::reapply::Recording::decode(&mended.recordings[0].recording).unwrap();
     let (merged, _) = recording.merge(&restored, &Default::default()).unwrap();
     assert_eq!(merged.export().orders, last.orders);
