@@ -461,7 +461,7 @@ async fn tick(sales: std::sync::Weak<Sales>, rush: Rush) {
         interval.tick().await;
         let Some(sales) = sales.upgrade() else { return };
         let now_ms = sales.around.clock.now_ms();
-        // After a step of the clock, every alarm has to be set again.
+        // After a step of the clock, every timer has to be set again.
         let before_ms = std::mem::replace(&mut last_ms, now_ms);
         let has_stepped = now_ms.abs_diff(before_ms) > 1_000;
         let reminds = number == 0 || is_due && !sales.around.rush.is_on();

@@ -373,7 +373,7 @@ fn carry_on(
     let newest = last.unwrap_or(sale);
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
     if Feature::OrderFeed.is_active_at(state.level) {
-        // Whoever follows the orders is sent to their beginning.
+        // A new epoch restarts every order feed from the first order.
         state.feed.trials = new_feed_epoch()?;
     }
     state.gate.secret = state.gate.secret.or(newest.ticket_secret());
