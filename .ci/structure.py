@@ -35,7 +35,7 @@ ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static)
 USE = re.compile(r"\buse ([^;]+);")
 UNTARGETED = re.compile(r"\b(?:trace|debug|info|warn|error)!\((?!\s*target:)")
 BARE_LEVEL = re.compile(r"level(?:\(\)|\.get\(\))?\s*(?:[<>]=?|[=!]=)\s*[1-9]|must_have_reached\(\d")
-SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src"]
+SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src", "node/*/*/src"]
 
 
 def imports(tree: str) -> Iterator[tuple[str, ModulePath]]:
@@ -124,7 +124,7 @@ def bare_levels(root: Path) -> Iterator[str]:
 def violations(root: Path) -> Iterator[str]:
     yield from bare_levels(root)
     dependencies: dict[str, set[str]] = {}
-    for file in sorted(root.glob("node/*/Cargo.toml")):
+    for file in sorted([*root.glob("node/*/Cargo.toml"), *root.glob("node/*/*/Cargo.toml")]):
         manifest = tomllib.loads(file.read_text())
         name = manifest["package"]["name"]
         dependencies[name] = set(manifest.get("dependencies", {}))

@@ -1,4 +1,7 @@
-"""Inverts the waiting room's published draw, to find the visitor at each position. See `node/assets/place/draw.js`."""
+"""Inverts the waiting room's published draw, to find the visitor at each position.
+
+See `node/interfaces/assets/place/draw.js`.
+"""
 
 import struct
 from functools import cache

@@ -38,7 +38,7 @@ fn every_request_and_body_is_fed_to_a_target() {
             .map(|(_, name)| name.trim_start_matches("stream ").to_owned())
             .collect()
     };
-    let bodies = told_between("node/api/src/requests", "pub struct ", " {");
+    let bodies = told_between("node/services/api/src/requests", "pub struct ", " {");
     let bodies: BTreeSet<String> = bodies
         .iter()
         .map(|name| name.trim_end_matches("<'a>").to_owned())

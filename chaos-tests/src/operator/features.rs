@@ -93,7 +93,8 @@ mod tests {
             .filter(|it| !it.starts_with("GET "));
         let used = Vec::from_iter(writes.chain(steps(&state.reads)));
         let document: Value =
-            serde_json::from_str(include_str!("../../../node/http/openapi.json")).unwrap();
+            serde_json::from_str(include_str!("../../../node/interfaces/http/openapi.json"))
+                .unwrap();
         let mut unused = BTreeSet::new();
         for (path, methods) in document["paths"].as_object().unwrap() {
             for (method, details) in methods.as_object().unwrap() {

@@ -23,7 +23,7 @@ export const files = (directory, ending) =>
   readdirSync(new URL(`../../../${directory}`, import.meta.url), { recursive: true }).filter((name) => name.endsWith(ending)).sort().map((name) => `${directory}/${name}`);
 
 /** Returns all texts of the console in a language. */
-export const texts = (language) => Object.assign({}, ...files(`node/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))));
+export const texts = (language) => Object.assign({}, ...files(`node/interfaces/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))));
 
 /** Starts Chromium, with more flags if given. */
 export function launch(...flags) {

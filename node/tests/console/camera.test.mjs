@@ -6,7 +6,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { after, test } from "node:test";
 
-import { decode } from "../../http/console/camera/decode.js";
+import { decode } from "../../interfaces/http/console/camera/decode.js";
 import { go, inspect, launch, picture, press, rig, tab, texts } from "./browser.mjs";
 import { film, SCENES, toRgba, toVideo } from "./camera/scene.mjs";
 import { offline, online, pair } from "./door.mjs";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync, sign } from "node:crypto";
 import { test } from "node:test";
 
-import { verifyByArithmetic } from "../../http/console/door/signature.js";
+import { verifyByArithmetic } from "../../interfaces/http/console/door/signature.js";
 
 test("a signature is accepted, and refused once one of its bits or the payload changes", async () => {
   for (let round = 0; round < 32; round++) {

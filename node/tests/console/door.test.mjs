@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 
-import { translator } from "../../http/console/detail.js";
+import { translator } from "../../interfaces/http/console/detail.js";
 import { inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, openDoor, pair, phone, scan, verdictOf } from "./door.mjs";
 import { Node, until } from "./node.mjs";

@@ -194,7 +194,7 @@ test("closing names an unavailable event, and asks for consent", async (t) => {
 });
 
 test("amounts are read as people type them", async () => {
-  const { minorUnits } = await import(`data:text/javascript,${encodeURIComponent(read("node/http/console/till/amount.js"))}`);
+  const { minorUnits } = await import(`data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/till/amount.js"))}`);
   const cents = (typed) => minorUnits(typed, 2);
   assert.deepEqual(["1234.5", "1,234.50", "1.234,50", " € 1 234,5", "１２３４。５０元"].map(cents), Array(5).fill(123450));
   assert.deepEqual([cents("0"), cents(".05"), cents("20,-"), cents("1,200"), minorUnits("5,000", 0), minorUnits("1.005", 3)], [0, 5, 2000, 120000, 5000, 1005]);

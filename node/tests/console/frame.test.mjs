@@ -116,7 +116,7 @@ test("dates, errors and the scanner are in Chinese", async (t) => {
 
 test("the server still has the words of each translated error", () => {
   const source = ["node", "actors/domain"].flatMap((directory) => files(directory, ".rs")).map(read).join("").replace(/\\\n\s*/g, "");
-  const patterns = Object.entries(JSON.parse(read("node/http/console/text/en/errors.json"))).filter(([key]) => key.startsWith("detail."));
+  const patterns = Object.entries(JSON.parse(read("node/interfaces/http/console/text/en/errors.json"))).filter(([key]) => key.startsWith("detail."));
   assert.deepEqual(patterns.filter(([, text]) => text.split(/\{\w+\}/).some((part) => !source.includes(part))), []);
 });
 

@@ -3,18 +3,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { SIDES, add, beside, duplicate, faced, linedUp, makeStage, mirror, moved, replace } from "../../http/console/hall/arrange.js";
-import { newArea, newRows, newTable } from "../../http/console/hall/drawing.js";
-import { fromPlan } from "../../http/console/hall/from-plan.js";
-import { distance } from "../../http/console/hall/geometry.js";
-import { handlesOf } from "../../http/console/hall/handles.js";
-import { layoutOf } from "../../http/console/hall/layout.js";
-import { extendRow, mark, paint, removeBand, shift, splitRows, toggleAisle, toggleWheelchair, withRowLength } from "../../http/console/hall/marks.js";
-import { NUMBERINGS, rowLabel, rowPosition } from "../../http/console/hall/numbering.js";
-import { review, totals } from "../../http/console/hall/review.js";
-import { State } from "../../http/console/hall/state.js";
-import { TEMPLATES } from "../../http/console/hall/templates.js";
-import { toPlan } from "../../http/console/hall/to-plan.js";
+import { SIDES, add, beside, duplicate, faced, linedUp, makeStage, mirror, moved, replace } from "../../interfaces/http/console/hall/arrange.js";
+import { newArea, newRows, newTable } from "../../interfaces/http/console/hall/drawing.js";
+import { fromPlan } from "../../interfaces/http/console/hall/from-plan.js";
+import { distance } from "../../interfaces/http/console/hall/geometry.js";
+import { handlesOf } from "../../interfaces/http/console/hall/handles.js";
+import { layoutOf } from "../../interfaces/http/console/hall/layout.js";
+import { extendRow, mark, paint, removeBand, shift, splitRows, toggleAisle, toggleWheelchair, withRowLength } from "../../interfaces/http/console/hall/marks.js";
+import { NUMBERINGS, rowLabel, rowPosition } from "../../interfaces/http/console/hall/numbering.js";
+import { review, totals } from "../../interfaces/http/console/hall/review.js";
+import { State } from "../../interfaces/http/console/hall/state.js";
+import { TEMPLATES } from "../../interfaces/http/console/hall/templates.js";
+import { toPlan } from "../../interfaces/http/console/hall/to-plan.js";
 
 const bands = ["Gold", "Silver"].map((name, at) => ({ id: at + 1, name, color: "#123456" }));
 const hall = (...items) => [...items, newArea("stage", { label: "Altar", y: -200 })].reduce(add, { format: 1, name: "Hall", bands, items: [] });

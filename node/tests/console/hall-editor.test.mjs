@@ -5,10 +5,10 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { add } from "../../http/console/hall/arrange.js";
-import { newArea, newRows, newTable } from "../../http/console/hall/drawing.js";
-import { TEMPLATES } from "../../http/console/hall/templates.js";
-import { toPlan } from "../../http/console/hall/to-plan.js";
+import { add } from "../../interfaces/http/console/hall/arrange.js";
+import { newArea, newRows, newTable } from "../../interfaces/http/console/hall/drawing.js";
+import { TEMPLATES } from "../../interfaces/http/console/hall/templates.js";
+import { toPlan } from "../../interfaces/http/console/hall/to-plan.js";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
 import { read } from "./node.mjs";
 

@@ -92,7 +92,7 @@ export class Node {
   async theatre(name, { open = true, starts = "2099-02-01T19:30:00+01:00" } = {}) {
     const about = new URLSearchParams({ name, venue: "Große Bühne", organiser: "Opera", starts_at: starts, test_mode: true });
     const { event_id: id } = await this.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
-    await this.call("PUT", `/v1/events/${id}/prices`, read("node/http/console/sample/prices.toml"));
+    await this.call("PUT", `/v1/events/${id}/prices`, read("node/interfaces/http/console/sample/prices.toml"));
     await this.call("PUT", `/v1/events/${id}/listing`, { kind: "opera", city: "Berlin", zone: "Europe/Berlin" });
     if (open) await this.call("POST", `/v1/events/${id}/open`);
     return id;

@@ -97,7 +97,7 @@ test("both languages have the same texts, and the scripts name no other", () => 
   // The translation of an error may leave out a technical parameter.
   const parameters = (all) => Object.entries(all).filter(([key]) => !key.startsWith("detail.")).sort().map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
   assert.deepEqual(parameters(texts("zh")), parameters(texts("en")));
-  const named = files("node/http", ".js").flatMap((path) => [...read(path).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
+  const named = files("node/interfaces/http", ".js").flatMap((path) => [...read(path).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
   assert.ok(named.length > 300);
   const [en, zh] = [texts("en"), texts("zh")];
   assert.deepEqual(named.filter((key) => !(key in en)), []);

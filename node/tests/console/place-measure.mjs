@@ -28,7 +28,7 @@ let file;
 const server = createServer(({ url }, answer) => {
   const name = url.slice(1) || "index.html";
   answer.setHeader("content-type", name.endsWith(".js") ? "text/javascript" : "text/html");
-  answer.end(name === "night.json" ? file : read(`node/assets/place/${name}`));
+  answer.end(name === "night.json" ? file : read(`node/interfaces/assets/place/${name}`));
 }).listen(0, "127.0.0.1");
 await once(server, "listening");
 const address = `http://127.0.0.1:${server.address().port}/`;

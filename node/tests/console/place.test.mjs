@@ -1,4 +1,4 @@
-// The visitor's page (`node/assets/place`) against the evidence of a real waiting room, true and forged.
+// The visitor's page (`node/interfaces/assets/place`) against the evidence of a real waiting room, true and forged.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -87,7 +87,7 @@ async function phone(t, options = {}) {
   await page.route("**/place/*", (route) => {
     const name = new URL(route.request().url()).pathname.split("/").pop() || "index.html";
     if (name === "night.json") return route.fulfill(published ? { body: published } : { status: 404 });
-    return route.fulfill({ body: read(`node/assets/place/${name}`), contentType: name.endsWith(".js") ? "text/javascript" : "text/html" });
+    return route.fulfill({ body: read(`node/interfaces/assets/place/${name}`), contentType: name.endsWith(".js") ? "text/javascript" : "text/html" });
   });
   const open = async (link, file) => {
     published = file;

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 
-import { Aim } from "../../http/console/camera/aim.js";
-import { decode, TURNS } from "../../http/console/camera/decode.js";
-import { correct } from "../../http/console/camera/reed-solomon.js";
-import { readSegments } from "../../http/console/camera/segments.js";
-import { readSymbol, VERSION_MAX } from "../../http/console/camera/symbol.js";
-import { qrPath } from "../../shop/static/qr.js";
+import { Aim } from "../../interfaces/http/console/camera/aim.js";
+import { decode, TURNS } from "../../interfaces/http/console/camera/decode.js";
+import { correct } from "../../interfaces/http/console/camera/reed-solomon.js";
+import { readSegments } from "../../interfaces/http/console/camera/segments.js";
+import { readSymbol, VERSION_MAX } from "../../interfaces/http/console/camera/symbol.js";
+import { qrPath } from "../../interfaces/shop/static/qr.js";
 import { film, random, SCENES, toRgba } from "./camera/scene.mjs";
 import { each } from "./node.mjs";
 

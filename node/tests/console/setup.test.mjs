@@ -13,7 +13,7 @@ const item = (page, name, state) => page.locator(`[data-item=${name}].${state}`)
 const PICTURE = fileURLToPath(new URL("../../../docs/ticket.png", import.meta.url));
 
 test("a repetition rule has matinees, exceptions, intervals and a limit", async () => {
-  const { expand, DATES_MAX } = await import(`data:text/javascript,${encodeURIComponent(read("node/http/console/setup/repetition.js"))}`);
+  const { expand, DATES_MAX } = await import(`data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/setup/repetition.js"))}`);
   // 31 January 2031 is a Friday.
   const rule = { start: "2031-01-31T19:30", every: "week", interval: 1, weekdays: [4, 5], matinee: "", matineeDays: [], count: 4, until: "", except: [] };
   const starts = (changes) => expand({ ...rule, ...changes }).map((start) => start.slice(5, 13));

@@ -94,7 +94,7 @@ test("forms and files show each other's unsaved changes, and keep the rest", asy
 });
 
 test("a colleague's edit and a date's own price are replaced only on request", async (t) => {
-  const list = read("node/http/console/sample/prices.toml");
+  const list = read("node/interfaces/http/console/sample/prices.toml");
   const ids = await run(3, { prices: list });
   const page = await editor(t, ids[0]);
   const stalls = () => Promise.all(ids.map(async (id) => Object.values((await terms(id)).prices.values.prices.Stalls).join()));
@@ -122,7 +122,7 @@ test("a colleague's edit and a date's own price are replaced only on request", a
 });
 
 test("door times, the sales window and the waiting room reach each date", async (t) => {
-  const ids = await run(2, { prices: read("node/http/console/sample/prices.toml") });
+  const ids = await run(2, { prices: read("node/interfaces/http/console/sample/prices.toml") });
   const page = await editor(t, ids[0]);
   await formTab(page, "Entry").click();
   await press(page, "Add an entry rule");

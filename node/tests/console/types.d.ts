@@ -1,4 +1,4 @@
-// The types that the console's scripts share. `openapi.d.ts` is made from `node/http/openapi.json` by `check`, so a field
+// The types that the console's scripts share. `openapi.d.ts` is made from `node/interfaces/http/openapi.json` by `check`, so a field
 // that is renamed in the API fails there.
 
 type Api = import("./openapi").components["schemas"];

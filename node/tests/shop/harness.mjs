@@ -39,7 +39,7 @@ function launch() {
 /** Serves a script or stylesheet from its source file, so that an edit needs no build. */
 function fromSources(route) {
   const name = route.request().url().split("/").at(-1);
-  const path = ["node/shop/static", "node/assets/map"].map((directory) => source(`${directory}/${name}`)).find(existsSync);
+  const path = ["node/interfaces/shop/static", "node/interfaces/assets/map"].map((directory) => source(`${directory}/${name}`)).find(existsSync);
   return path ? route.fulfill({ path }) : route.fallback();
 }
 
@@ -63,7 +63,7 @@ async function newTab(t, language, options = {}) {
 /** Returns a text of the shop. If a placeholder has no value, it returns a pattern instead. */
 function translate(language, key, values = {}) {
   const [file, ...path] = key.replace(/^refusal\./, "core.refusal.").split(".");
-  const table = require("smol-toml").parse(readFileSync(source(`node/shop/text/${language}/${file}.toml`), "utf8"));
+  const table = require("smol-toml").parse(readFileSync(source(`node/interfaces/shop/text/${language}/${file}.toml`), "utf8"));
   const text = path.reduce((within, name) => within?.[name], table);
   assert.equal(typeof text, "string", `there is no text ${key}`);
   const parts = text.replace(/\{(\w+)\}/g, (placeholder, name) => values[name] ?? placeholder).split(/\{\w+\}/);

@@ -11,7 +11,7 @@ import { buy, check, checkOut, Cluster, each, inspect, pay, press, scan, soon, s
 const POLICY = "config/policies/theatre.toml";
 
 /** Imports one of the shop's scripts. */
-const script = (name) => import(`data:text/javascript;base64,${readFileSync(source(`node/shop/static/${name}`), "base64")}`);
+const script = (name) => import(`data:text/javascript;base64,${readFileSync(source(`node/interfaces/shop/static/${name}`), "base64")}`);
 
 async function submit(page) {
   await Promise.all([page.waitForEvent("load"), page.click("main form[method=post] .button.primary")]);

@@ -31,7 +31,7 @@ pub struct Credential {
 impl Credential {
     /// Reads the list of rights that reviewers see, not the code that decides.
     pub fn may(&self, right: &str) -> bool {
-        let lines = include_str!("../../../auth/src/rights.txt").lines();
+        let lines = include_str!("../../../services/auth/src/rights.txt").lines();
         let mut roles = lines.filter_map(|line| line.split_once(": "));
         roles.any(|(role, rights)| {
             Some(role) == self.role && rights.split(' ').any(|has| has == right)

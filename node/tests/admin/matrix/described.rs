@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 static DOCUMENT: LazyLock<Value> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("../../../http/openapi.json")).expect("is JSON")
+    serde_json::from_str(include_str!("../../../interfaces/http/openapi.json")).expect("is JSON")
 });
 
 /// Checks a successful answer. `body` is read only if it is JSON.

@@ -59,7 +59,7 @@ fn grpc_failures_are_documented() {
         assert!(page.contains(&row), "{PAGE} lacks {row}");
     }
     // The other reasons have no enum. They are the upper-case literals of the one file that makes statuses.
-    let source = read("node/grpc/src/status.rs");
+    let source = read("node/interfaces/grpc/src/status.rs");
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(|it| it.is_ascii_uppercase());
     let reasons: BTreeSet<&str> = source
         .split('"')

@@ -1,0 +1,42 @@
+//! Generates the tables of routes at the end of the HTTP API reference.
+
+use std::fs;
+
+use onsale_api::aliases::standard_route;
+
+const PAGE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../../docs/reference/http-api.md"
+);
+const MARKER: &str = "<!-- The rest is generated: DOCS=write cargo test --workspace manual:: -->\n";
+
+#[test]
+fn http_reference_lists_every_route() {
+    let page = fs::read_to_string(PAGE).unwrap();
+    let (introduction, _) = page.split_once(MARKER).expect("has the marker");
+    let (mut text, mut part) = (format!("{introduction}{MARKER}"), "");
+    for row in crate::routes::rows().iter() {
+        if row.about.part != part {
+            part = row.about.part;
+            text +=
+                &format!("\n### {part}\n\n| Route | Permission | Description |\n|---|---|---|\n");
+        }
+        let path = standard_route(row.path).unwrap_or(row.path);
+        let right = row
+            .policy
+            .map(|policy| format!("`{}`", policy.right.name()));
+        let right = right.as_deref().unwrap_or("No key");
+        text += &format!(
+            "| `{} {path}` | {right} | {} |\n",
+            row.method, row.about.summary
+        );
+    }
+    if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {
+        fs::write(PAGE, text).unwrap();
+    } else {
+        assert!(
+            page == text,
+            "{PAGE} is out of date. Run this test with DOCS=write."
+        );
+    }
+}

@@ -1,0 +1,171 @@
+//! Finds this node's problems, mostly in the metrics that the alerts use, and publishes them to its peers.
+
+use std::sync::Arc;
+
+use onsale_engine::providers::stored::PLATFORM;
+use prometheus::Registry;
+use prometheus::proto::MetricFamily;
+use proto::cluster::v1::ProblemFinding;
+
+use super::{Kind, ROUND};
+use crate::Admin;
+
+/// The thresholds of the alerts `BackupBehind` and `BackupUndrilled`.
+const BACKUP_LAG_S_MAX: f64 = 20.0;
+const DRILL_AGE_S_MAX: f64 = 2.0 * 86_400.0;
+/// A disk is nearly full below both limits.
+const FREE_SHARE_MIN: f64 = 0.1;
+const FREE_BYTES_MIN: f64 = 20e9;
+/// Bounds the gossip when a provider fails for every organiser.
+const SUBJECTS_MAX: usize = 20;
+
+impl Admin {
+    pub(super) async fn detect_problems(self: Arc<Self>, registry: Registry, has_backup: bool) {
+        let mut before = Vec::new();
+        while !*self.parts.leaving.borrow() {
+            let registry = registry.clone();
+            // Gathering asks the file system for its free space, which can block.
+            let metrics = tokio::task::spawn_blocking(move || registry.gather()).await;
+            let now = self.own_problems(&metrics.unwrap_or_default());
+            // A finding counts from its second round, so that a start or an election shows nothing.
+            let mut findings =
+                Vec::from_iter(now.iter().filter(|it| before.contains(*it)).cloned());
+            if !has_backup {
+                findings.push(finding(Kind::NO_BACKUP, String::new()));
+            }
+            self.parts
+                .cluster
+                .update_problem_report(|report| report.findings = findings);
+            before = now;
+            tokio::time::sleep(ROUND).await;
+        }
+    }
+
+    fn own_problems(&self, metrics: &[MetricFamily]) -> Vec<ProblemFinding> {
+        let own = from_gauges(|name| {
+            let family = metrics.iter().find(|family| family.name() == name)?;
+            Some(family.get_metric().first()?.get_gauge().get_value())
+        });
+        let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
+        for (kind, subjects) in [
+            (Kind::NODE_DOWN, self.unreachable_peers()),
+            (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
+            (Kind::EVENT_CLOCK_AHEAD, self.events_ahead()),
+            (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
+            (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
+            (
+                Kind::EMAIL_FAILING,
+                self.parts.courier.failing_mail_servers(),
+            ),
+        ] {
+            findings.extend(
+                subjects
+                    .into_iter()
+                    .take(SUBJECTS_MAX)
+                    .map(|it| finding(kind, it)),
+            );
+        }
+        findings
+    }
+
+    fn unreachable_peers(&self) -> Vec<String> {
+        let (cluster, map) = (&self.parts.cluster, self.map());
+        // The map of a node that is joining may list nodes that left long ago.
+        let silent = map
+            .nodes
+            .keys()
+            .filter(|node| cluster.takes_part() && cluster.is_silent(**node));
+        silent.map(u64::to_string).collect()
+    }
+
+    /// Includes the accounts that this node cannot open, but not those that are switched off.
+    fn failing_payment_accounts(&self) -> Vec<String> {
+        let (providers, map) = (&self.parts.settings.providers, self.map());
+        let stored = map
+            .payment_accounts
+            .values()
+            .filter(|it| it.is_active && it.kind != PLATFORM);
+        let names = stored.map(|it| it.name.as_str()).chain(providers.names());
+        names
+            .filter(|name| providers.get(name).is_none_or(|it| it.is_failing()))
+            .map(String::from)
+            .collect()
+    }
+}
+
+fn finding(kind: Kind, subject: String) -> ProblemFinding {
+    ProblemFinding {
+        kind: kind.name.into(),
+        subject,
+    }
+}
+
+/// Returns why the shop inside this node cannot sell.
+fn shop_reasons(metrics: &[MetricFamily]) -> Vec<String> {
+    metrics
+        .iter()
+        .filter(|family| family.name() == "onsale_shop_problem")
+        .flat_map(MetricFamily::get_metric)
+        .filter(|metric| metric.get_gauge().get_value() > 0.0)
+        .filter_map(|metric| Some(metric.get_label().first()?.value().to_owned()))
+        .collect()
+}
+
+/// A gauge is missing if its part does not run on this node.
+fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
+    let exceeds = |name: &str, limit: f64| gauge(name).is_some_and(|value| value > limit);
+    let space = gauge("onsale_node_disk_free_bytes").zip(gauge("onsale_node_disk_bytes"));
+    let is_low = space.is_some_and(|(free, size)| free < FREE_BYTES_MIN.min(size * FREE_SHARE_MIN));
+    #[rustfmt::skip] // A table.
+    let conditions = [
+        (Kind::DISK_FULL, exceeds("onsale_log_disk_full", 0.0)),
+        (Kind::MASTER_KEY, exceeds("onsale_master_key_mismatch", 0.0)),
+        (Kind::CLOCK_WRONG, exceeds("onsale_clock_disagrees", 0.0)),
+        (Kind::BACKUP_BEHIND, exceeds("onsale_backup_lag_seconds", BACKUP_LAG_S_MAX)),
+        (Kind::DISK_LOW, is_low),
+        (Kind::BACKUP_UNTESTED, exceeds("onsale_backup_drill_age_seconds", DRILL_AGE_S_MAX)),
+    ];
+    conditions
+        .into_iter()
+        .filter_map(|(kind, holds)| holds.then_some(kind))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_gauge_exists_and_a_missing_one_is_no_problem() {
+        let path = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../../docs/reference/metrics.md"
+        );
+        let reference = std::fs::read_to_string(path).unwrap();
+        let found = from_gauges(|name| {
+            assert!(
+                reference.contains(&format!("| `{name}` | gauge |  |")),
+                "{name}"
+            );
+            None
+        });
+        assert!(found.is_empty());
+    }
+
+    #[test]
+    fn disk_is_low_only_below_both_limits() {
+        for (free, size, is_low) in [
+            (3e9, 40e9, true),
+            (5e9, 40e9, false),
+            (90e9, 2e12, false),
+            (0.0, 0.0, false),
+        ] {
+            let found = from_gauges(|name| match name {
+                "onsale_node_disk_free_bytes" => Some(free),
+                "onsale_node_disk_bytes" => Some(size),
+                _ => None,
+            });
+            assert_eq!(found.contains(&Kind::DISK_LOW), is_low, "{free} of {size}");
+        }
+    }
+}

@@ -1,0 +1,327 @@
+//! What callers may do: rights by area and action, and the roles that have them. There is no editor for roles: what one
+//! may do is read here, and `rights.txt` beside this file shows each change of it to whoever reviews it.
+
+mod set;
+
+use std::fmt;
+
+use proto::log::v1 as pb;
+
+pub use self::set::Roles;
+
+/// What a route or an rpc needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Right {
+    /// Events, their seats, prices, waiting rooms and forecasts.
+    ReadEvents,
+    /// Creating, changing, opening and closing them.
+    ManageEvents,
+    /// Pausing a sale that runs, and letting it go on.
+    PauseSales,
+    /// Holding and buying, in the name of a partner.
+    Sell,
+    /// Selling to somebody at a counter, and printing, renaming and reissuing the tickets of any order.
+    SellAtCounter,
+    ReadOrders,
+    /// Cancelling orders and releasing holds of partners.
+    ManageOrders,
+    ReadMoney,
+    /// Sending money back.
+    Refund,
+    /// Recording payouts, fees and vouchers, and closing settlement periods.
+    KeepBooks,
+    /// Telling whether a ticket is good, and the key by which scanners do so without a network.
+    CheckTickets,
+    /// Searching the audit trails, as far as the other rights go, and taking checkpoints.
+    ReadAudit,
+    /// All records of all audit trails.
+    ExportAudit,
+    ReadPartners,
+    ManagePartners,
+    ReadKeys,
+    /// Making and revoking keys, for no more than one may do oneself.
+    ManageKeys,
+    ReadNodes,
+    ManageNodes,
+    /// All that a replica holds of a sale, buyers among it.
+    DumpSales,
+    /// Seeing names and addresses in orders and lists unmasked, and searching orders by them.
+    ReadPersonal,
+    /// Finding, exporting and erasing a person in all events. An export has document numbers.
+    ManagePersonal,
+}
+
+impl Right {
+    pub const ALL: [Right; 22] = [
+        Right::ReadEvents,
+        Right::ManageEvents,
+        Right::PauseSales,
+        Right::Sell,
+        Right::SellAtCounter,
+        Right::ReadOrders,
+        Right::ManageOrders,
+        Right::ReadMoney,
+        Right::Refund,
+        Right::KeepBooks,
+        Right::CheckTickets,
+        Right::ReadAudit,
+        Right::ExportAudit,
+        Right::ReadPartners,
+        Right::ManagePartners,
+        Right::ReadKeys,
+        Right::ManageKeys,
+        Right::ReadNodes,
+        Right::ManageNodes,
+        Right::DumpSales,
+        Right::ReadPersonal,
+        Right::ManagePersonal,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Right::ReadEvents => "events:read",
+            Right::ManageEvents => "events:manage",
+            Right::PauseSales => "sales:pause",
+            Right::Sell => "sales:sell",
+            Right::SellAtCounter => "counter:sell",
+            Right::ReadOrders => "orders:read",
+            Right::ManageOrders => "orders:manage",
+            Right::ReadMoney => "money:read",
+            Right::Refund => "money:refund",
+            Right::KeepBooks => "money:book",
+            Right::CheckTickets => "tickets:check",
+            Right::ReadAudit => "audit:read",
+            Right::ExportAudit => "audit:export",
+            Right::ReadPartners => "partners:read",
+            Right::ManagePartners => "partners:manage",
+            Right::ReadKeys => "keys:read",
+            Right::ManageKeys => "keys:manage",
+            Right::ReadNodes => "nodes:read",
+            Right::ManageNodes => "nodes:manage",
+            Right::DumpSales => "sales:dump",
+            Right::ReadPersonal => "personal:read",
+            Right::ManagePersonal => "personal:manage",
+        }
+    }
+}
+
+impl fmt::Display for Right {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// What a key was made for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Role {
+    /// A program that sells.
+    Partner,
+    /// A device at a gate.
+    Scanner,
+    /// Whoever sells at a counter.
+    BoxOffice,
+    /// Whoever's events these are.
+    Organiser,
+    Operator,
+    /// Keeps the nodes running, and sees nothing of buyers.
+    Sre,
+    /// Sees everything, with personal data masked, and changes nothing.
+    Auditor,
+}
+
+impl Role {
+    pub const ALL: [Role; 7] = [
+        Role::Partner,
+        Role::Scanner,
+        Role::BoxOffice,
+        Role::Organiser,
+        Role::Operator,
+        Role::Sre,
+        Role::Auditor,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Role::Partner => "partner",
+            Role::Scanner => "scanner",
+            Role::BoxOffice => "box-office",
+            Role::Organiser => "organiser",
+            Role::Operator => "operator",
+            Role::Sre => "sre",
+            Role::Auditor => "auditor",
+        }
+    }
+
+    /// Reads a name however it is written: box office, Box-Office or box_office.
+    pub fn read(text: &str) -> Option<Role> {
+        let text = text.trim().to_lowercase().replace([' ', '_'], "-");
+        Role::ALL.into_iter().find(|role| role.name() == text)
+    }
+
+    pub fn rights(self) -> &'static [Right] {
+        use Right::*;
+        match self {
+            Role::Partner => &[Sell],
+            Role::Scanner => &[ReadEvents, CheckTickets],
+            Role::BoxOffice => &[
+                ReadEvents,
+                Sell,
+                SellAtCounter,
+                ReadOrders,
+                ManageOrders,
+                CheckTickets,
+                ReadPersonal,
+            ],
+            Role::Organiser => &[
+                ReadEvents,
+                ManageEvents,
+                PauseSales,
+                SellAtCounter,
+                ReadOrders,
+                ManageOrders,
+                ReadMoney,
+                Refund,
+                CheckTickets,
+                ReadAudit,
+                ReadPartners,
+                ReadKeys,
+                ManageKeys,
+                ReadPersonal,
+                ManagePersonal,
+            ],
+            Role::Operator => &[
+                ReadEvents,
+                ManageEvents,
+                PauseSales,
+                SellAtCounter,
+                ReadOrders,
+                ManageOrders,
+                ReadMoney,
+                KeepBooks,
+                Refund,
+                CheckTickets,
+                ReadAudit,
+                ExportAudit,
+                ReadPartners,
+                ManagePartners,
+                ReadKeys,
+                ManageKeys,
+                ReadNodes,
+                ManageNodes,
+                DumpSales,
+                ReadPersonal,
+                ManagePersonal,
+            ],
+            Role::Sre => &[ReadEvents, PauseSales, ReadAudit, ReadNodes, ManageNodes],
+            Role::Auditor => &[
+                ReadEvents,
+                ReadOrders,
+                ReadMoney,
+                ReadAudit,
+                ExportAudit,
+                ReadPartners,
+                ReadKeys,
+                ReadNodes,
+            ],
+        }
+    }
+
+    pub fn may(self, right: Right) -> bool {
+        self.rights().contains(&right)
+    }
+
+    /// Whether who has this role may make keys of another. Nobody makes keys for more than they may do.
+    pub fn may_appoint(self, other: Role) -> bool {
+        self == Role::Operator
+            || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
+    }
+
+    /// Returns whether this role may revoke keys of another. Organisers dismiss their staff, not their auditors.
+    pub fn may_dismiss(self, other: Role) -> bool {
+        self == Role::Operator || (self.may(Right::ManageKeys) && other.needs_organiser())
+    }
+
+    /// Returns whether this role is always bound to one organiser.
+    pub fn needs_organiser(self) -> bool {
+        matches!(self, Role::Scanner | Role::BoxOffice | Role::Organiser)
+    }
+
+    pub fn write(self) -> pb::Role {
+        match self {
+            Role::Partner => pb::Role::Partner,
+            Role::Scanner => pb::Role::Scanner,
+            Role::BoxOffice => pb::Role::BoxOffice,
+            Role::Organiser => pb::Role::Organiser,
+            Role::Operator => pb::Role::Operator,
+            Role::Sre => pb::Role::Sre,
+            Role::Auditor => pb::Role::Auditor,
+        }
+    }
+
+    /// `None`: no role of a key that is written with one.
+    pub fn of(stored: pb::Role) -> Option<Role> {
+        Role::ALL.into_iter().find(|role| role.write() == stored)
+    }
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// After a change that is meant: `RIGHTS=write cargo test --workspace role`.
+    #[test]
+    fn each_change_of_a_right_is_seen() {
+        let lines = Role::ALL.iter().map(|role| {
+            let rights = Right::ALL.iter().filter(|right| role.may(**right));
+            let rights: Vec<&str> = rights.map(|right| right.name()).collect();
+            format!("{role}: {}\n", rights.join(" "))
+        });
+        let rights: String = lines.collect();
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/src/rights.txt");
+        if std::env::var_os("RIGHTS").is_some() {
+            std::fs::write(file, &rights).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(file).unwrap(), rights);
+    }
+
+    #[test]
+    fn a_role_is_read_as_people_write_it() {
+        for role in Role::ALL {
+            assert_eq!(Role::read(role.name()), Some(role));
+            assert_eq!(Role::of(role.write()), Some(role));
+        }
+        assert_eq!(Role::read(" Box Office"), Some(Role::BoxOffice));
+        assert_eq!(Role::read("admin"), None);
+    }
+
+    #[test]
+    fn nobody_appoints_to_more_than_they_may_do() {
+        assert!(Role::Operator.may_appoint(Role::Partner));
+        assert!(Role::Organiser.may_appoint(Role::Scanner));
+        for role in [Role::Operator, Role::Sre, Role::Auditor, Role::Partner] {
+            assert!(!Role::Organiser.may_appoint(role), "{role}");
+        }
+        assert!(!Role::Sre.may_appoint(Role::Scanner));
+    }
+
+    #[test]
+    fn reference_lists_the_roles_of_every_right() {
+        let path = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../../docs/reference/roles.md"
+        );
+        let page = std::fs::read_to_string(path).unwrap();
+        for right in Right::ALL {
+            let roles = Role::ALL.into_iter().filter(|role| role.may(right));
+            let names: Vec<&str> = roles.map(Role::name).collect();
+            let row = format!("| `{right}` | {} |", names.join(", "));
+            assert!(page.contains(&row), "roles.md lacks {row}");
+        }
+    }
+}
