@@ -4,6 +4,7 @@
 
 mod at_prices;
 mod model;
+mod policy;
 mod prices;
 mod purity;
 mod scripts;

@@ -1,8 +1,7 @@
-//! Price lists and policies as organisers write them.
+//! Price lists as organisers write them.
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
 mod arithmetic;
 mod lists;
-mod policy;
 mod properties;

@@ -22,7 +22,7 @@ use crate::policy::shop::{NEWEST, PARTNER, moment};
 
 pub fn file(folder: &str, example: &str) -> String {
     let path = format!(
-        "{}/../../../config/{folder}/{example}.toml",
+        "{}/../../config/{folder}/{example}.toml",
         env!("CARGO_MANIFEST_DIR")
     );
     std::fs::read_to_string(path).unwrap()

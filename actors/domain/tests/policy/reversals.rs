@@ -413,7 +413,7 @@ fn each_ticket_has_the_refund_tier_of_its_slot() {
 
 #[test]
 fn an_occupied_seat_is_blocked() {
-    let sketch = include_str!("../../../../../config/plans/theatre.json");
+    let sketch = include_str!("../../../../config/plans/theatre.json");
     let mut house = House::new(
         "theatre",
         sketch,

@@ -40,7 +40,7 @@ fn judge(ways: &str, kind: &str, scans: &[Scan]) -> Result<(), Obstacle> {
 fn the_twelve_situations_of_pretix_rules() {
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../../../../shared/data/tickets/checkin_rules.json"
+        "/../../../shared/data/tickets/checkin_rules.json"
     );
     let text = std::fs::read_to_string(file).expect("the rules and their cases");
     let cases = serde_json::from_str::<Value>(&text).unwrap()["cases"].take();

@@ -1,5 +1,7 @@
 //! Policies as organisers write them, and what a sale does by them.
 
+#![allow(clippy::disallowed_macros, clippy::disallowed_methods)]
+
 mod baskets;
 mod contacts;
 mod counter;

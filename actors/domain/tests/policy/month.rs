@@ -1,6 +1,6 @@
 //! Best fit against first fit over a month of trains, both sold by the real sale to the same travellers.
 //!
-//! `cargo test -p prices policy::month -- --nocapture` prints the comparison.
+//! `cargo test --workspace policy::month -- --nocapture` prints the comparison.
 
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;

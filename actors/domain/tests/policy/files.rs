@@ -40,7 +40,7 @@ fn both_names_of_a_key_at_once_are_an_error() {
 
 #[test]
 fn the_example_is_read_however_it_was_saved() {
-    let example = include_str!("../../../../../config/policies/theatre.toml");
+    let example = include_str!("../../../../config/policies/theatre.toml");
     let saved = format!(
         "\u{feff}{}",
         example.replace('\n', "\r\n").replace("percent", "Percent")
