@@ -42,11 +42,17 @@ need_npm() {
   return 1
 }
 
+# Installs the front end's development tools into node/interfaces/node_modules.
+front_end_tools() {
+  need_npm
+  npm ci --prefix node/interfaces --ignore-scripts --prefer-offline --loglevel error >/dev/null
+}
+
 # from_npm DIRECTORY PACKAGE...
 from_npm() {
   need_npm
   npm install --silent --no-audit --no-fund --prefix "$tools/$1" "${@:2}" >/dev/null
-  export NODE_PATH="$tools/$1/node_modules" PATH="$tools/$1/node_modules/.bin:$PATH"
+  export PATH="$tools/$1/node_modules/.bin:$PATH"
 }
 
 # from_pypi DIRECTORY REQUIREMENT...

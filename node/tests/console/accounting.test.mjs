@@ -17,7 +17,12 @@ rule = { id = "early", kind = "percent", off = 20 }`;
 const inDays = (days) => new Date(Date.now() + days * 86400000).toISOString().slice(0, 10);
 
 async function create(name, currency, days) {
-  const about = new URLSearchParams({ name, organiser: "Opera", starts_at: `${inDays(days)}T19:30`, time_zone: "Europe/Berlin" });
+  const about = new URLSearchParams({
+    name,
+    organiser: "Opera",
+    starts_at: `${inDays(days)}T19:30`,
+    time_zone: "Europe/Berlin",
+  });
   const { event_id: id } = await rig.node.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
   await rig.node.call("PUT", `/v1/events/${id}/prices`, prices(currency));
   return id;
@@ -28,7 +33,8 @@ async function sell(id) {
   return `/v1/events/${id}/orders/${(await rig.node.sell(id, 2)).order_id}`;
 }
 
-const lines = async (page) => (await page.locator(".accounting-statement .line").allInnerTexts()).map((text) => text.replace(/\s+/g, " "));
+const lines = async (page) =>
+  (await page.locator(".accounting-statement .line").allInnerTexts()).map((text) => text.replace(/\s+/g, " "));
 
 test("an organiser reports on a series, a period and two currencies, without test money", async (t) => {
   const { node } = rig;
@@ -54,7 +60,10 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await sell(await create("<b>On tour</b>", "GBP", 40));
   await go(page, "#/accounting");
   await page.getByRole("link", { name: "<b>On tour</b>" }).waitFor();
-  assert.deepEqual((await lines(page)).filter((line) => line.startsWith("Gross")), ["Gross €570.70", "Gross £225.90"]);
+  assert.deepEqual(
+    (await lines(page)).filter((line) => line.startsWith("Gross")),
+    ["Gross €570.70", "Gross £225.90"],
+  );
   await inspect(page, "accounting-currencies");
 
   await press(page, "Choose events");
@@ -62,8 +71,18 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await inspect(page, "accounting-events");
   await press(page.getByRole("dialog"), "Show report");
   await page.getByRole("heading", { name: "Summary", exact: true }).waitFor();
-  assert.deepEqual(await lines(page), ["Sales €677.70", "Refunds -€107.00", "Gross €570.70", "VAT 7% -€35.00", "VAT 19% -€5.70", "Net €530.00",
-    "Ticket income €500.00", "Fee income €30.00", "Net €530.00", "Discounts, already deducted €160.50"]);
+  assert.deepEqual(await lines(page), [
+    "Sales €677.70",
+    "Refunds -€107.00",
+    "Gross €570.70",
+    "VAT 7% -€35.00",
+    "VAT 19% -€5.70",
+    "Net €530.00",
+    "Ticket income €500.00",
+    "Fee income €30.00",
+    "Net €530.00",
+    "Discounts, already deducted €160.50",
+  ]);
   await inspect(page, "accounting");
 
   for (const label of ["From", "To"]) await page.getByLabel(label, { exact: true }).fill(inDays(31));
@@ -72,8 +91,14 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await page.getByLabel("Dates refer to").selectOption("performance");
   await press(page, "Show report");
   assert.equal(await figure(page, "Gross"), "€225.90");
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Export CSV" }).click()]);
-  assert.match(readFileSync(await download.path(), "utf8"), new RegExp(`^.*\r\n"Twelfth Night",${inDays(31)}T19:30.*,225.90,14.00,1.90,15.90,210.00,.*\r\n$`));
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("link", { name: "Export CSV" }).click(),
+  ]);
+  assert.match(
+    readFileSync(await download.path(), "utf8"),
+    new RegExp(`^.*\r\n"Twelfth Night",${inDays(31)}T19:30.*,225.90,14.00,1.90,15.90,210.00,.*\r\n$`),
+  );
 
   await go(page, `#/events/${first}/reports?report=settlement`);
   const owed = page.locator("tbody td[data-label=Owed]").first();
@@ -93,7 +118,9 @@ test("periods end on the right day", async (t) => {
   await go(page, "#/accounting");
   const days = await page.evaluate(async () => {
     const { periodDays } = await import("/console/accounting/days.js");
-    return ["month", "last-quarter", "last-year"].map((name) => Object.values(periodDays(name, "2028-02-10")).join(" "));
+    return ["month", "last-quarter", "last-year"].map((name) =>
+      Object.values(periodDays(name, "2028-02-10")).join(" "),
+    );
   });
   assert.deepEqual(days, ["2028-02-01 2028-02-29", "2027-10-01 2027-12-31", "2027-01-01 2027-12-31"]);
 });

@@ -10,8 +10,8 @@ import { after, before } from "node:test";
 
 import { Node, PATIENCE_MS, read } from "./node.mjs";
 
-/** Unlike `import` it looks in NODE_PATH. */
-export const require = createRequire(import.meta.url);
+/** Loads a package of `node/interfaces/package.json`. */
+export const require = createRequire(new URL("../../interfaces/", import.meta.url));
 
 export const rig = {};
 
@@ -20,10 +20,17 @@ const nodes = new WeakMap();
 
 /** Lists the files below a directory of the repository whose names end like this. */
 export const files = (directory, ending) =>
-  readdirSync(new URL(`../../../${directory}`, import.meta.url), { recursive: true }).filter((name) => name.endsWith(ending)).sort().map((name) => `${directory}/${name}`);
+  readdirSync(new URL(`../../../${directory}`, import.meta.url), { recursive: true })
+    .filter((name) => name.endsWith(ending))
+    .sort()
+    .map((name) => `${directory}/${name}`);
 
 /** Returns all texts of the console in a language. */
-export const texts = (language) => Object.assign({}, ...files(`node/interfaces/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))));
+export const texts = (language) =>
+  Object.assign(
+    {},
+    ...files(`node/interfaces/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))),
+  );
 
 /** Starts Chromium, with more flags if given. */
 export function launch(...flags) {
@@ -43,22 +50,43 @@ before(async () => {
 after(() => Promise.all([rig.browser?.close(), rig.node?.stop()]));
 
 /** Opens a tab that is closed with the test. With `key: null` nobody is signed in. It may also call the `origins`. */
-export async function tab(test, { node = rig.node, key = node.key, origins = [], browser = rig.browser, ...options } = {}) {
-  const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, locale: "en-GB", timezoneId: "Europe/Berlin", ...options });
+export async function tab(
+  test,
+  { node = rig.node, key = node.key, origins = [], browser = rig.browser, ...options } = {},
+) {
+  const context = await browser.newContext({
+    viewport: { width: 1360, height: 860 },
+    locale: "en-GB",
+    timezoneId: "Europe/Berlin",
+    ...options,
+  });
   const page = await context.newPage();
   const [faults, allowed] = [[], ["data:", "blob:", node.url, ...origins]];
   nodes.set(page, node);
   page.setDefaultTimeout(PATIENCE_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
   // The browser logs each refusal of the API; the page shows those that matter.
-  page.on("console", (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()));
-  page.on("request", (request) => allowed.some((start) => request.url().startsWith(start)) || faults.push(`asks ${request.url()}`));
-  await page.addInitScript(() => addEventListener("securitypolicyviolation", (event) => console.error(`violates ${event.violatedDirective}`)));
+  page.on(
+    "console",
+    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()),
+  );
+  page.on(
+    "request",
+    (request) => allowed.some((start) => request.url().startsWith(start)) || faults.push(`asks ${request.url()}`),
+  );
+  await page.addInitScript(() =>
+    addEventListener("securitypolicyviolation", (event) => console.error(`violates ${event.violatedDirective}`)),
+  );
   test.after(async () => {
     await context.close();
     assert.deepEqual(faults, []);
   });
-  if (key) await context.request.post(`${node.url}/v1/session`, { data: { key }, headers: { "x-onsale-console": "1" }, failOnStatusCode: true });
+  if (key)
+    await context.request.post(`${node.url}/v1/session`, {
+      data: { key },
+      headers: { "x-onsale-console": "1" },
+      failOnStatusCode: true,
+    });
   return page;
 }
 
@@ -67,20 +95,27 @@ export async function go(page, hash) {
   const { url } = nodes.get(page) ?? rig.node;
   if (!page.url().startsWith(url)) await page.goto(`${url}/#/nowhere`);
   await page.waitForSelector("main:not([aria-busy]) h1");
-  await page.evaluate((hash) => new Promise((opened) => {
-    addEventListener("opened", opened, { once: true });
-    if (location.hash === hash) dispatchEvent(new Event("hashchange"));
-    location.hash = hash;
-  }), hash);
+  await page.evaluate(
+    (hash) =>
+      new Promise((opened) => {
+        addEventListener("opened", opened, { once: true });
+        if (location.hash === hash) dispatchEvent(new Event("hashchange"));
+        location.hash = hash;
+      }),
+    hash,
+  );
 }
 
 /** Saves a picture of the page. Of a very long page it takes only the visible part, which is much faster. */
 export const picture = async (page, name) =>
-  page.screenshot({ path: join(process.env.PICTURES, `${name}.png`), fullPage: await page.evaluate(() => document.documentElement.scrollHeight < 5000) });
+  page.screenshot({
+    path: join(process.env.PICTURES, `${name}.png`),
+    fullPage: await page.evaluate(() => document.documentElement.scrollHeight < 5000),
+  });
 
 /** Returns the page's violations of WCAG 2.2 at level AA. */
 export async function violations(page) {
-  if (!await page.evaluate(() => "axe" in window)) await page.evaluate(`${require("axe-core").source};0`);
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(`${require("axe-core").source};0`);
   return page.evaluate(async () => {
     const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
     const { violations } = await window.axe.run({ runOnly, resultTypes: ["violations"], preload: false });
@@ -88,11 +123,19 @@ export async function violations(page) {
   });
 }
 
-const VIEWS = [[1280, "light"], [390, "dark"], [390, "light"], [1280, "dark"]].slice(0, process.env.VIEWS === "all" ? 4 : 2);
+const VIEWS = [
+  [1280, "light"],
+  [390, "dark"],
+  [390, "light"],
+  [1280, "dark"],
+].slice(0, process.env.VIEWS === "all" ? 4 : 2);
 
 /** Checks the page's present state for accessibility and sideways scrolling, on a desktop and a phone, and takes pictures. */
 export async function inspect(page, name) {
-  const [viewport, isDark] = [page.viewportSize(), await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches)];
+  const [viewport, isDark] = [
+    page.viewportSize(),
+    await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches),
+  ];
   const show = async (size, colorScheme) => {
     await page.setViewportSize(size);
     await page.emulateMedia({ colorScheme });
@@ -103,14 +146,29 @@ export async function inspect(page, name) {
     const view = `${name}-${width}-${colorScheme}`;
     await show({ width, height: 840 }, colorScheme);
     await picture(page, view);
-    const wide = await page.locator("html, dialog").evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.localName));
-    faults.push(...[...await violations(page), ...wide.map((tag) => `${tag} scrolls sideways`)].map((fault) => `${view}: ${fault}`));
+    const wide = await page
+      .locator("html, dialog")
+      .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.localName));
+    faults.push(
+      ...[...(await violations(page)), ...wide.map((tag) => `${tag} scrolls sideways`)].map(
+        (fault) => `${view}: ${fault}`,
+      ),
+    );
   }
   await show(viewport, isDark ? "dark" : "light");
   assert.deepEqual(faults, []);
 }
 
-export const press = (within, name) => within.getByRole("button", { name, exact: typeof name === "string" }).first().click();
+export const press = (within, name) =>
+  within
+    .getByRole("button", { name, exact: typeof name === "string" })
+    .first()
+    .click();
 
 /** Returns a large figure of the page by its name. */
-export const figure = (page, name) => page.locator(".figures > div", { has: page.getByText(name, { exact: true }) }).first().locator("dd").innerText();
+export const figure = (page, name) =>
+  page
+    .locator(".figures > div", { has: page.getByText(name, { exact: true }) })
+    .first()
+    .locator("dd")
+    .innerText();

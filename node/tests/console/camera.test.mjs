@@ -21,20 +21,30 @@ after(() => browser?.close());
 
 /** Replaces the video, which Chromium opens whenever the camera starts. The hand that holds the ticket trembles. */
 function hold(ticket, scene = {}) {
-  writeFileSync(`${VIDEO}.new`, toVideo(each(3, (seed) => film(ticket, { ...scene, seed, turn: (scene.turn ?? 0) + seed }))));
+  writeFileSync(
+    `${VIDEO}.new`,
+    toVideo(each(3, (seed) => film(ticket, { ...scene, seed, turn: (scene.turn ?? 0) + seed }))),
+  );
   renameSync(`${VIDEO}.new`, VIDEO);
 }
 
 /** Opens a tab that records its verdicts, and how many frames the worker has decoded. */
 async function phone(t, options) {
   hold(NOTHING);
-  browser ??= await launch("--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream", `--use-file-for-fake-video-capture=${VIDEO}`);
+  browser ??= await launch(
+    "--use-fake-ui-for-media-stream",
+    "--use-fake-device-for-media-stream",
+    `--use-file-for-fake-video-capture=${VIDEO}`,
+  );
   event ??= await rig.node.theatre("Tosca");
   const page = await tab(t, { browser, key: null, viewport: PHONE, permissions: ["camera"], ...options });
   await page.addInitScript(() => {
     delete window.BarcodeDetector;
     Object.assign(window, { verdicts: [], decoded: 0 });
-    new MutationObserver(([{ target }]) => window.verdicts.push(`${target.className}: ${target.innerText}`)).observe(document, { subtree: true, attributeFilter: ["data-count"] });
+    new MutationObserver(([{ target }]) => window.verdicts.push(`${target.className}: ${target.innerText}`)).observe(
+      document,
+      { subtree: true, attributeFilter: ["data-count"] },
+    );
     window.Worker = class extends Worker {
       constructor(...given) {
         super(...given);
@@ -45,10 +55,11 @@ async function phone(t, options) {
   return page;
 }
 
-const setHidden = (page, value) => page.evaluate((value) => {
-  Object.defineProperty(document, "hidden", { value, configurable: true });
-  document.dispatchEvent(new Event("visibilitychange"));
-}, value);
+const setHidden = (page, value) =>
+  page.evaluate((value) => {
+    Object.defineProperty(document, "hidden", { value, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+  }, value);
 
 const firstVerdict = (page) => until("a verdict", () => page.evaluate(() => window.verdicts[0]));
 
@@ -78,14 +89,17 @@ function print(pdf, codeMm) {
 async function screen(page, selector) {
   const code = page.locator(selector).first();
   await code.evaluate((element) => element.scrollIntoView({ block: "center", behavior: "instant" }));
-  const { width, height, pixels, ratio } = await page.evaluate(async (png) => {
-    const image = await createImageBitmap(new Blob([Uint8Array.from(atob(png), (letter) => letter.charCodeAt(0))]));
-    const { width, height } = image;
-    const context = new OffscreenCanvas(width, height).getContext("2d");
-    context.drawImage(image, 0, 0);
-    const green = context.getImageData(0, 0, width, height).data.filter((_, at) => at % 4 === 1);
-    return { width, height, pixels: green.join(), ratio: devicePixelRatio };
-  }, (await page.screenshot()).toString("base64"));
+  const { width, height, pixels, ratio } = await page.evaluate(
+    async (png) => {
+      const image = await createImageBitmap(new Blob([Uint8Array.from(atob(png), (letter) => letter.charCodeAt(0))]));
+      const { width, height } = image;
+      const context = new OffscreenCanvas(width, height).getContext("2d");
+      context.drawImage(image, 0, 0);
+      const green = context.getImageData(0, 0, width, height).data.filter((_, at) => at % 4 === 1);
+      return { width, height, pixels: green.join(), ratio: devicePixelRatio };
+    },
+    (await page.screenshot()).toString("base64"),
+  );
   return aimed({ width, height, data: Uint8Array.from(pixels.split(",")) }, ratio * (await code.boundingBox()).width);
 }
 
@@ -93,7 +107,9 @@ async function screen(page, selector) {
 async function emailed(name, query = "") {
   const [path, email] = [`/v1/events/${event}/emails`, `${name.replaceAll(" ", ".").toLowerCase()}@buyer.example`];
   await rig.node.sell(event, 1, { name, email });
-  const { sequence } = await until("the email is listed", async () => (await rig.node.call("GET", path)).emails.find(({ to }) => to === email));
+  const { sequence } = await until("the email is listed", async () =>
+    (await rig.node.call("GET", path)).emails.find(({ to }) => to === email),
+  );
   return Buffer.from(await (await rig.node.fetch("GET", `${path}/${sequence}${query}`)).arrayBuffer());
 }
 
@@ -107,7 +123,8 @@ test("an offline phone reads tickets on a screen and on paper, tilted and dim", 
     return screen(buyer, "img[src^='data:image/png']");
   }
   const tickets = [];
-  for (const name of Object.keys(SCENES)) tickets.push([name, await (/screen|mode/.test(name) ? screenTicket : paperTicket)(`Ada ${name}`)]);
+  for (const name of Object.keys(SCENES))
+    tickets.push([name, await (/screen|mode/.test(name) ? screenTicket : paperTicket)(`Ada ${name}`)]);
   await pair(page, event, "North 1");
   await offline(page);
   for (const [name, ticket] of tickets) {
@@ -128,7 +145,12 @@ test("an offline phone reads tickets on a screen and on paper, tilted and dim", 
 test("the camera reads a pairing code, and then a ticket from an 80 mm printer", async (t) => {
   const [page, clerk] = [await phone(t), await tab(t)];
   const { order_id } = await rig.node.sell(event, 1);
-  const { qr } = await rig.node.call("POST", "/v1/gate/pairings", { name: "South", events: [event], doors: ["South"], console_url: rig.node.url });
+  const { qr } = await rig.node.call("POST", "/v1/gate/pairings", {
+    name: "South",
+    events: [event],
+    doors: ["South"],
+    console_url: rig.node.url,
+  });
   await clerk.setContent(qr);
   hold(await screen(clerk, "svg"), SCENES["on a screen"]);
   await page.goto(`${rig.node.url}/gate`);
@@ -145,12 +167,18 @@ test("the camera reads a pairing code, and then a ticket from an 80 mm printer",
 
 test("the browser's detector goes first, and neither it nor the worker is needed", async (t) => {
   const page = await phone(t);
-  const [ticket, { tickets: [{ code }] }] = [await paperTicket("Grace"), await rig.node.sell(event, 1, { name: "Hedy" })];
+  const [
+    ticket,
+    {
+      tickets: [{ code }],
+    },
+  ] = [await paperTicket("Grace"), await rig.node.sell(event, 1, { name: "Hedy" })];
   await pair(page, event, "East");
   await page.addInitScript((rawValue) => {
     window.Worker = undefined;
     window.BarcodeDetector = class {
-      detect = async () => (sessionStorage.isBroken ? Promise.reject(new Error("no service")) : [{ rawValue, boundingBox: new DOMRect() }]);
+      detect = async () =>
+        sessionStorage.isBroken ? Promise.reject(new Error("no service")) : [{ rawValue, boundingBox: new DOMRect() }];
     };
   }, code);
   assert.match(await show(page, ticket), admits("Hedy"));
@@ -160,7 +188,10 @@ test("the browser's detector goes first, and neither it nor the worker is needed
 
 test("the page explains why the camera is off, and frees it while hidden", async (t) => {
   const [page, zh] = [await phone(t, { locale: "zh-CN" }), texts("zh")];
-  const trackIs = (state) => until(`the camera is ${state}`, () => page.evaluate((state) => document.querySelector("video").srcObject?.getTracks()[0].readyState === state, state));
+  const trackIs = (state) =>
+    until(`the camera is ${state}`, () =>
+      page.evaluate((state) => document.querySelector("video").srcObject?.getTracks()[0].readyState === state, state),
+    );
   await pair(page, event, "West");
   await trackIs("live");
   await setHidden(page, true);
@@ -170,8 +201,15 @@ test("the page explains why the camera is off, and frees it while hidden", async
 
   await page.evaluate(() => document.querySelector("video").srcObject.getTracks()[0].stop());
   await page.getByText(zh["camera.failed"]).waitFor();
-  for (const [name, state] of [["NotAllowedError", "denied"], ["NotFoundError", "missing"], ["NotReadableError", "busy"]]) {
-    await page.evaluate((name) => void (navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", name))), name);
+  for (const [name, state] of [
+    ["NotAllowedError", "denied"],
+    ["NotFoundError", "missing"],
+    ["NotReadableError", "busy"],
+  ]) {
+    await page.evaluate(
+      (name) => void (navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", name))),
+      name,
+    );
     await press(page, zh["camera.retry"]);
     await page.getByText(zh[`camera.${state}`]).waitFor();
   }

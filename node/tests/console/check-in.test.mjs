@@ -19,7 +19,7 @@ async function start(t, role) {
 
 test("door staff find a buyer, undo a scan and check everybody out", async (t) => {
   const { page, tickets } = await start(t, "scanner");
-  const inside = (count) => until(`${count} inside`, async () => await figure(page, "Inside now") === String(count));
+  const inside = (count) => until(`${count} inside`, async () => (await figure(page, "Inside now")) === String(count));
   const enter = async (text) => {
     await page.fill("[name=ticket]", text);
     await page.press("[name=ticket]", "Enter");

@@ -13,7 +13,11 @@ let counter;
 
 async function clerk(t, options) {
   counter ??= await rig.node.call("POST", "/v1/partners", { name: "Counter" });
-  const { key } = await rig.node.call("POST", "/v1/keys", { role: "box-office", organiser: "Opera", partner_id: counter.partner_id });
+  const { key } = await rig.node.call("POST", "/v1/keys", {
+    role: "box-office",
+    organiser: "Opera",
+    partner_id: counter.partner_id,
+  });
   return tab(t, { key, ...options });
 }
 
@@ -48,7 +52,12 @@ test("a sale with change takes under ten seconds by keyboard alone", async (t) =
 
 test("a gift voucher pays its part once, and the change is on the rest", async (t) => {
   const [page, id, code] = [await clerk(t), await rig.node.theatre("Otello"), "GIFT-2345-6789"];
-  await rig.node.call("POST", `/v1/events/${id}/books/transfers`, { kind: "voucher_sold", reference: "gift", amount: "50.00", code });
+  await rig.node.call("POST", `/v1/events/${id}/books/transfers`, {
+    kind: "voucher_sold",
+    reference: "gift",
+    amount: "50.00",
+    code,
+  });
   async function enterVoucher() {
     await go(page, `#/events/${id}/sell?best=1`);
     await page.locator("summary", { hasText: "Gift voucher" }).click();
@@ -86,7 +95,10 @@ test("twenty complimentary tickets and a house seat go out before a waiting room
 });
 
 test("a manager's reservation survives a lost answer, and a clerk changes and sells it", async (t) => {
-  const [manager, id] = [await tab(t, { key: await rig.node.organiser("Opera") }), await rig.node.theatre("Norma", { starts: inDays(90) })];
+  const [manager, id] = [
+    await tab(t, { key: await rig.node.organiser("Opera") }),
+    await rig.node.theatre("Norma", { starts: inDays(90) }),
+  ];
   for (const name of ["Bob", "Zoë <b>Müller</b>"]) {
     await go(manager, `#/events/${id}/sell?best=3`);
     await press(manager, "Reserve");
@@ -130,7 +142,10 @@ test("the change stays in view on a laptop when the cart is long", async (t) => 
   await page.keyboard.type("6500");
   const button = await page.getByRole("button", { name: /^Sell 6 tickets/ }).boundingBox();
   const change = await page.locator(".sell-change").boundingBox();
-  assert.ok(change.y > 0 && change.y + change.height <= button.y && button.y + button.height <= 650, JSON.stringify({ change, button }));
+  assert.ok(
+    change.y > 0 && change.y + change.height <= button.y && button.y + button.height <= 650,
+    JSON.stringify({ change, button }),
+  );
 });
 
 test("a print key during the sale is kept, and the printed seat finds the order", async (t) => {

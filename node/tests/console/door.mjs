@@ -3,7 +3,8 @@
 import { rig, tab } from "./browser.mjs";
 
 /** Returns after the page's next contact with the node, or its failure. */
-export const contact = (page) => page.evaluate(async () => (await import(new URL("gate/door/sync.js", location.href).href)).sync());
+export const contact = (page) =>
+  page.evaluate(async () => (await import(new URL("gate/door/sync.js", location.href).href)).sync());
 
 /** Opens a pairing link, and waits until the page can work offline. */
 export async function openDoor(page, link) {
@@ -18,7 +19,12 @@ export async function openDoor(page, link) {
 
 /** Pairs a page for one gate, and returns the pairing. */
 export async function pair(page, eventId, gate, node = rig.node) {
-  const { pairing, code } = await node.call("POST", "/v1/gate/pairings", { name: gate, events: [eventId], doors: [gate], console_url: node.url });
+  const { pairing, code } = await node.call("POST", "/v1/gate/pairings", {
+    name: gate,
+    events: [eventId],
+    doors: [gate],
+    console_url: node.url,
+  });
   await openDoor(page, `${node.url}/gate#pair=${code}`);
   return pairing;
 }
@@ -33,7 +39,9 @@ export async function phone(test, eventId, gate, options = {}) {
 export async function verdictOf(page, action) {
   await page.locator("#verdict").evaluate((element) => {
     window.nextVerdict = undefined;
-    new MutationObserver(() => (window.nextVerdict ??= element.innerText)).observe(element, { attributeFilter: ["data-count"] });
+    new MutationObserver(() => (window.nextVerdict ??= element.innerText)).observe(element, {
+      attributeFilter: ["data-count"],
+    });
   });
   const count = await page.locator("#verdict").getAttribute("data-count");
   await action();
@@ -41,10 +49,11 @@ export async function verdictOf(page, action) {
   return page.evaluate(() => window.nextVerdict);
 }
 
-export const scan = (page, text) => verdictOf(page, async () => {
-  await page.fill("#text", text);
-  await page.press("#text", "Enter");
-});
+export const scan = (page, text) =>
+  verdictOf(page, async () => {
+    await page.fill("#text", text);
+    await page.press("#text", "Enter");
+  });
 
 export async function offline(page) {
   await page.context().setOffline(true);

@@ -15,10 +15,16 @@ const theatre = (name, node = rig.node) => node.theatre(name, { starts: inHours(
 const report = (id, node = rig.node) => node.call("GET", `/v1/events/${id}/gate`);
 
 /** Returns everything that the page stores or shows, as text. */
-const traces = (page) => page.evaluate(async () => {
-  const { read } = await import("/gate/door/storage.js");
-  return JSON.stringify([await Promise.all(["device", "list", "journal"].map(read)), localStorage, sessionStorage, document.body.innerHTML]);
-});
+const traces = (page) =>
+  page.evaluate(async () => {
+    const { read } = await import("/gate/door/storage.js");
+    return JSON.stringify([
+      await Promise.all(["device", "list", "journal"].map(read)),
+      localStorage,
+      sessionStorage,
+      document.body.innerHTML,
+    ]);
+  });
 
 async function passTime(page, ms) {
   const advance = (ms) => {
@@ -30,7 +36,14 @@ async function passTime(page, ms) {
 
 function rotatingCode({ rotating_key }, id, seconds) {
   const key = createHmac("sha256", Buffer.from(rotating_key, "base64")).update(id).digest().subarray(0, 20);
-  const hash = createHmac("sha1", key).update(Math.floor(seconds / 15).toString(16).padStart(16, "0"), "hex").digest();
+  const hash = createHmac("sha1", key)
+    .update(
+      Math.floor(seconds / 15)
+        .toString(16)
+        .padStart(16, "0"),
+      "hex",
+    )
+    .digest();
   return `${id}.${String((hash.readUInt32BE(hash[19] & 15) & 0x7fffffff) % 1e8).padStart(8, "0")}.${seconds}`;
 }
 
@@ -47,7 +60,8 @@ test("a phone scans for an hour while the node is down, survives a reload, and u
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "south", code: tickets[1].code });
   await node.kill();
   assert.match(await scan(page, tickets[0].code), /✕ Stop.*Already checked in/s);
-  for (const text of [tickets[1].code, tickets[2].typed_number, late.code]) assert.match(await scan(page, text), /✓ Enter.*offline for Carmen/s);
+  for (const text of [tickets[1].code, tickets[2].typed_number, late.code])
+    assert.match(await scan(page, text), /✓ Enter.*offline for Carmen/s);
 
   await passTime(page, HOUR_MS);
   await page.reload();
@@ -75,23 +89,37 @@ test("a phone scans for an hour while the node is down, survives a reload, and u
 test("the phone gives the node's verdicts", async (t) => {
   const [id, other] = [await theatre("Norma"), await theatre("Tosca")];
   const call = (method, route, body) => rig.node.call(method, `/v1/events/${id}/${route}`, body);
-  const [good, reissued, cancelled] = [await rig.node.sell(id, 3), await rig.node.sell(id, 1), await rig.node.sell(id, 1)];
+  const [good, reissued, cancelled] = [
+    await rig.node.sell(id, 3),
+    await rig.node.sell(id, 1),
+    await rig.node.sell(id, 1),
+  ];
   const [stranger] = (await rig.node.sell(other, 1)).tickets;
   await call("POST", `orders/${reissued.order_id}/tickets/1/reissue`);
   await call("POST", `orders/${cancelled.order_id}/cancel`);
-  await call("POST", "imports?kind=orders", "Order,Barcode,Section,Row,Seat,Price,Name\nK1,00Old-1,Stalls,E,1,20,Bo Lee");
+  await call(
+    "POST",
+    "imports?kind=orders",
+    "Order,Barcode,Section,Row,Seat,Price,Name\nK1,00Old-1,Stalls,E,1,20,Bo Lee",
+  );
   const [page, bundle, reasons] = [await phone(t, id, "North 1"), await call("GET", "gate/bundle"), new Set()];
   const translate = translator(texts("en"), texts("zh"));
 
   async function compare(by, text, exit = false) {
     await contact(page);
-    const own = await page.evaluate(async ([claim, exit]) => {
-      const [{ judge }, { list }] = await Promise.all([import("/gate/door/judge.js"), import("/gate/door/list.js")]);
-      return judge(list.bundle, claim, { scan_id: 1, at_ms: Date.now(), gate: "North 1", exit });
-    }, [{ by, text }, exit]);
+    const own = await page.evaluate(
+      async ([claim, exit]) => {
+        const [{ judge }, { list }] = await Promise.all([import("/gate/door/judge.js"), import("/gate/door/list.js")]);
+        return judge(list.bundle, claim, { scan_id: 1, at_ms: Date.now(), gate: "North 1", exit });
+      },
+      [{ by, text }, exit],
+    );
     const told = await call("POST", "gate/redeem", { gate: "North 1", [by]: text, exit });
     // The two decide at different times, and the phone always spells a gate as its door.
-    const plain = (verdict) => ({ ...verdict, advice: verdict.advice.replace(/\d+ (s|min)\b/g, "moments").replace("north 1", "north-1") });
+    const plain = (verdict) => ({
+      ...verdict,
+      advice: verdict.advice.replace(/\d+ (s|min)\b/g, "moments").replace("north 1", "north-1"),
+    });
     assert.deepEqual(plain(own), plain(told), `${by} ${text}`);
     assert.doesNotMatch(translate(told.advice) ?? told.advice, /[a-z] [a-z]/i, "the advice is translated");
     reasons.add(told.reason);
@@ -99,17 +127,43 @@ test("the phone gives the node's verdicts", async (t) => {
 
   const [{ code }, { typed_number: number }] = good.tickets;
   const rotating = (ageS) => rotatingCode(bundle, bundle.tickets[2].id, Math.floor(Date.now() / 1000) - ageS);
-  const codes = [rotating(0), rotating(600), `${rotating(0)}0`, code, code, stranger.code, reissued.tickets[0].code, cancelled.tickets[0].code];
+  const codes = [
+    rotating(0),
+    rotating(600),
+    `${rotating(0)}0`,
+    code,
+    code,
+    stranger.code,
+    reissued.tickets[0].code,
+    cancelled.tickets[0].code,
+  ];
   for (const text of [...codes, "OLD-1", "old-1", "1-2", "nonsense"]) await compare("code", text);
-  for (const text of [`${number.slice(0, -1)}A`, number.toLowerCase(), "１ ２", stranger.typed_number, "1-9", "3-1", "99-1", "1-1-B"]) await compare("number", text);
+  for (const text of [
+    `${number.slice(0, -1)}A`,
+    number.toLowerCase(),
+    "１ ２",
+    stranger.typed_number,
+    "1-9",
+    "3-1",
+    "99-1",
+    "1-1-B",
+  ])
+    await compare("number", text);
   await compare("medium", "04:A2");
 
   const otherDay = new Date(inHours(72)).toLocaleDateString("en", { weekday: "short" }).toLowerCase();
   const any = 'times = "any"';
   for (const rule of [
-    `${any}\ndoors = "north"`, `${any}\ndoors = ["south", "northern"]`, 'pause = "330 min"', "times_a_day = 1", 'types = "child"',
-    `${any}\nweekdays = "${otherDay}"`, `${any}\nfrom = ${inHours(5.5)}`, `until = ${inHours(-5.5)}`,
-    `times = 1\n[[entry]]\n${any}\ndoors = "south"`, "in_and_out = true",
+    `${any}\ndoors = "north"`,
+    `${any}\ndoors = ["south", "northern"]`,
+    'pause = "330 min"',
+    "times_a_day = 1",
+    'types = "child"',
+    `${any}\nweekdays = "${otherDay}"`,
+    `${any}\nfrom = ${inHours(5.5)}`,
+    `until = ${inHours(-5.5)}`,
+    `times = 1\n[[entry]]\n${any}\ndoors = "south"`,
+    "in_and_out = true",
   ]) {
     await call("PUT", "policy", `time_zone = "Europe/Berlin"\n[[entry]]\n${rule}`);
     await compare("code", code);
@@ -118,7 +172,17 @@ test("the phone gives the node's verdicts", async (t) => {
   for (const exit of [true, false]) await compare("code", code, exit);
   await call("POST", "cancel", { name: "Norma" });
   await compare("code", code);
-  assert.deepEqual([...reasons].sort(), ["", "already_redeemed", "canceled", "invalid", "invalid_time", "medium_invalid", "product", "revoked", "rules"]);
+  assert.deepEqual([...reasons].sort(), [
+    "",
+    "already_redeemed",
+    "canceled",
+    "invalid",
+    "invalid_time",
+    "medium_invalid",
+    "product",
+    "revoked",
+    "rules",
+  ]);
 });
 
 test("a scan whose response is lost counts once, and an undo elsewhere reaches the phone", async (t) => {
@@ -127,7 +191,10 @@ test("a scan whose response is lost counts once, and an undo elsewhere reaches t
   const page = await phone(t, id, "north");
   await page.evaluate(() => {
     const real = window.fetch;
-    window.fetch = (url, options) => real(url, options).then((response) => (url.endsWith("/redeem") ? new Response("Log in to the Wi-Fi", { status: 401 }) : response));
+    window.fetch = (url, options) =>
+      real(url, options).then((response) =>
+        url.endsWith("/redeem") ? new Response("Log in to the Wi-Fi", { status: 401 }) : response,
+      );
   });
   assert.match(await scan(page, code), /✓ Enter.*offline/s);
   await contact(page);
@@ -166,12 +233,18 @@ test("a phone forgets a rehearsal when test mode ends", async (t) => {
 test("a real-name ticket needs its document, and each colour has its sound", async (t) => {
   const id = await theatre("Turandot");
   const { order_id, tickets } = await rig.node.sell(id, 2);
-  for (const place of [1, 2]) await rig.node.call("PUT", `/v1/events/${id}/orders/${order_id}/tickets/${place}/holder`, { holder: "Li Hua", document: `P77${place}X` });
+  for (const place of [1, 2])
+    await rig.node.call("PUT", `/v1/events/${id}/orders/${order_id}/tickets/${place}/holder`, {
+      holder: "Li Hua",
+      document: `P77${place}X`,
+    });
   await rig.node.call("PATCH", `/v1/events/${id}/privacy`, { real_names: true });
   const page = await phone(t, id, "north");
   await page.evaluate(() => {
     window.notes = [];
-    OscillatorNode.prototype.stop = function () { window.notes.push(this.frequency.value); };
+    OscillatorNode.prototype.stop = function () {
+      window.notes.push(this.frequency.value);
+    };
   });
   await press(page, "Turn on sound");
   await page.getByText("Turn on sound").waitFor({ state: "hidden" });
@@ -214,10 +287,19 @@ test("an erased name leaves the phone at its next contact, and everything leaves
 });
 
 test("a phone names another night's ticket, works in one tab, and wipes itself offline when its pairing expires", async (t) => {
-  const [tonight, later, page] = [await rig.node.theatre("Salome", { starts: inHours(3) }), await theatre("Elektra"), await tab(t, { key: null })];
+  const [tonight, later, page] = [
+    await rig.node.theatre("Salome", { starts: inHours(3) }),
+    await theatre("Elektra"),
+    await tab(t, { key: null }),
+  ];
   const [{ code }] = (await rig.node.sell(later, 1)).tickets;
   await rig.node.sell(tonight, 1, { name: "Ada Example" });
-  const { link } = await rig.node.call("POST", "/v1/gate/pairings", { name: "Kim", events: [tonight, later], until: inHours(6), console_url: rig.node.url });
+  const { link } = await rig.node.call("POST", "/v1/gate/pairings", {
+    name: "Kim",
+    events: [tonight, later],
+    until: inHours(6),
+    console_url: rig.node.url,
+  });
   await openDoor(page, link);
   assert.match(await scan(page, code), /this ticket is for Elektra.*Scanning for Salome/s);
   const { errors, data } = await (await page.context().newCDPSession(page)).send("Page.getAppManifest");
@@ -262,7 +344,11 @@ test("a typed API key can check everybody out, and is not stored beyond the tab"
 });
 
 test("a phone uploads before it pairs again, marks a cancelled show, and starts another night on Entry", async (t) => {
-  const [first, second, cancelled] = [await theatre("Otello"), await theatre("Falstaff"), await rig.node.theatre("Nabucco", { starts: inHours(3) })];
+  const [first, second, cancelled] = [
+    await theatre("Otello"),
+    await theatre("Falstaff"),
+    await rig.node.theatre("Nabucco", { starts: inHours(3) }),
+  ];
   await rig.node.call("POST", `/v1/events/${cancelled}/cancel`, { name: "Nabucco" });
   const [{ code }] = (await rig.node.sell(first, 1)).tickets;
   const page = await phone(t, first, "north");
@@ -273,7 +359,11 @@ test("a phone uploads before it pairs again, marks a cancelled show, and starts 
 
   await page.goto("about:blank");
   await page.context().setOffline(false);
-  const { link } = await rig.node.call("POST", "/v1/gate/pairings", { name: "Kim", events: [second, cancelled], console_url: rig.node.url });
+  const { link } = await rig.node.call("POST", "/v1/gate/pairings", {
+    name: "Kim",
+    events: [second, cancelled],
+    console_url: rig.node.url,
+  });
   await openDoor(page, link);
   assert.equal((await report(first)).entered, 1);
   await page.selectOption("#way", "out");

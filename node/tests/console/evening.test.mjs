@@ -7,12 +7,17 @@ import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, phone, scan } from "./door.mjs";
 import { read, until } from "./node.mjs";
 
-const PRICES = 'currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { "Stalls front" = "47.30", Stalls = 35, Boxes = 30, Balcony = "19.95" }';
+const PRICES =
+  'currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { "Stalls front" = "47.30", Stalls = 35, Boxes = 30, Balcony = "19.95" }';
 const POLICY = '[returns]\nrefund_tiers = [{ before = "1 h", percent = 50 }]\nexchange = { before = "1 h", fee = 2 }';
 
 async function show(name, hours, organiser = "Opera") {
   const starts_at = new Date(Date.now() + hours * 3600000).toISOString().replace(/\.\d+/, "");
-  const { event_id: id } = await rig.node.call("POST", `/v1/events?${new URLSearchParams({ name, organiser, starts_at })}`, read("config/plans/theatre.json"));
+  const { event_id: id } = await rig.node.call(
+    "POST",
+    `/v1/events?${new URLSearchParams({ name, organiser, starts_at })}`,
+    read("config/plans/theatre.json"),
+  );
   await rig.node.call("PUT", `/v1/events/${id}/prices`, PRICES);
   await rig.node.call("PUT", `/v1/events/${id}/policy`, POLICY);
   await rig.node.call("POST", `/v1/events/${id}/open`);
@@ -22,9 +27,22 @@ async function show(name, hours, organiser = "Opera") {
 /** Invites a team member, and signs them in. */
 async function staff(t, role, name, { organiser = "Opera", ...options } = {}) {
   const { node } = rig;
-  const { link } = await node.call("POST", "/v1/team", { email: `${role}@${organiser}.example`, name, roles: [role], organiser, console_url: node.url });
-  const [page, data] = [await tab(t, { key: null, ...options }), { token: link.split("=").at(-1), new_password: "correct horse battery" }];
-  await page.request.post(`${node.url}/v1/password`, { data, headers: { "x-onsale-console": "1" }, failOnStatusCode: true });
+  const { link } = await node.call("POST", "/v1/team", {
+    email: `${role}@${organiser}.example`,
+    name,
+    roles: [role],
+    organiser,
+    console_url: node.url,
+  });
+  const [page, data] = [
+    await tab(t, { key: null, ...options }),
+    { token: link.split("=").at(-1), new_password: "correct horse battery" },
+  ];
+  await page.request.post(`${node.url}/v1/password`, {
+    data,
+    headers: { "x-onsale-console": "1" },
+    failOnStatusCode: true,
+  });
   return page;
 }
 
@@ -44,7 +62,8 @@ async function sell(page, id, count, name, { method = "cash", band, isFree } = {
   return { ...order, href: `#/events/${id}/orders/${order.order_id}` };
 }
 
-const amountOf = (page, name) => page.locator("main .line", { hasText: name }).first().locator("> :last-child").innerText();
+const amountOf = (page, name) =>
+  page.locator("main .line", { hasText: name }).first().locator("> :last-child").innerText();
 
 test("an evening ends with a till that is right to the cent", async (t) => {
   const [tonight, tomorrow] = [await show("Tosca", 3), await show("Norma", 27)];
@@ -78,7 +97,10 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await press(dialog, "Exchange 1 ticket · take €29.35");
   await dialog.getByRole("link", { name: "Open the new order" }).click();
   const exchanged = await clerk.locator(".ticket", { hasText: "Stalls" }).getAttribute("data-code");
-  assert.equal(await clerk.getByRole("link", { name: texts("en")["timeline.old_order"] }).getAttribute("href"), eve.href);
+  assert.equal(
+    await clerk.getByRole("link", { name: texts("en")["timeline.old_order"] }).getAttribute("href"),
+    eve.href,
+  );
   await go(clerk, ada.href);
   await press(clerk, "Refund tickets");
   await dialog.getByLabel("All tickets").uncheck();
@@ -90,9 +112,11 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   const [north, south] = [await phone(t, tonight, "North 1"), await phone(t, tonight, "South")];
   await offline(south);
   for (const { code } of [ada.tickets[0], ...critic.tickets]) assert.match(await scan(north, code), /✓/);
-  for (const code of [exchanged, ben.tickets[0].typed_number, ada.tickets[0].code]) assert.match(await scan(south, code), /✓/);
+  for (const code of [exchanged, ben.tickets[0].typed_number, ada.tickets[0].code])
+    assert.match(await scan(south, code), /✓/);
   for (const door of [north, south]) {
-    for (const { code } of [mistake.tickets[0], eve.tickets[0], ada.tickets[2]]) assert.match(await scan(door, code), /✕/);
+    for (const { code } of [mistake.tickets[0], eve.tickets[0], ada.tickets[2]])
+      assert.match(await scan(door, code), /✕/);
   }
   await online(south);
   assert.match(await south.locator("#conflicts li").innerText(), /Ada Byron/);
@@ -106,14 +130,17 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await press(manager, "Cancel event");
   await manager.getByLabel("Type the event name to confirm").fill("Norma");
   await press(manager.getByRole("dialog"), /^Refund \d/);
-  await until("both refunds are owed", async () => (await rig.node.call("GET", `/v1/events/${tomorrow}/refunds-owed`)).count === 2);
+  await until(
+    "both refunds are owed",
+    async () => (await rig.node.call("GET", `/v1/events/${tomorrow}/refunds-owed`)).count === 2,
+  );
   await go(clerk, "#/till");
   await clerk.getByText("2 refunds · €141.90").waitFor();
   await inspect(clerk, "till-refunds");
   await clerk.getByLabel("Name or order number").fill("muller");
   await press(clerk, "Pay out");
   await clerk.route("**/payout", async (route) => {
-    if (route.request().method() === "GET" || await dialog.locator(".unknown").count()) return route.continue();
+    if (route.request().method() === "GET" || (await dialog.locator(".unknown").count())) return route.continue();
     await route.fetch();
     await route.abort();
   });
@@ -138,7 +165,13 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await go(manager, "#/till/sessions");
   await manager.getByRole("link", { name: "Clara" }).click();
   const names = ["Cash taken", "Cash paid out", "Expected cash", "Counted cash", "Card, net"];
-  assert.deepEqual(await Promise.all(names.map((name) => amountOf(manager, name))), ["€380.40", "-€165.55", "€264.85", "€264.85", "€94.60"]);
+  assert.deepEqual(await Promise.all(names.map((name) => amountOf(manager, name))), [
+    "€380.40",
+    "-€165.55",
+    "€264.85",
+    "€264.85",
+    "€94.60",
+  ]);
   await manager.getByText("These takings agree with the ledger").click();
   await manager.getByText("Individual payments").click();
   await inspect(manager, "till-closed");
@@ -148,13 +181,19 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await manager.pdf({ preferCSSPageSize: true, path: `${process.env.PICTURES}/till-report.pdf` });
   const ledgers = await Promise.all([tonight, tomorrow].map((id) => rig.node.call("GET", `/v1/events/${id}/books`)));
   const counter = ledgers.flatMap(({ balances }) => balances).filter(({ account }) => account.startsWith("partner:"));
-  assert.equal(counter.reduce((sum, { amount }) => sum + amount, 0), 38040 - 16555 + 9460 - 4730);
+  assert.equal(
+    counter.reduce((sum, { amount }) => sum + amount, 0),
+    38040 - 16555 + 9460 - 4730,
+  );
 });
 
 test("a colleague's sale during the count is noticed, in Chinese", async (t) => {
   const [organiser, zh] = ["Studio", texts("zh")];
   const id = await show("魔笛", 3, organiser);
-  const [clerk, colleague] = [await staff(t, "box-office", "王芳", { organiser, locale: "zh-CN" }), await staff(t, "organiser", "Max", { organiser })];
+  const [clerk, colleague] = [
+    await staff(t, "box-office", "王芳", { organiser, locale: "zh-CN" }),
+    await staff(t, "organiser", "Max", { organiser }),
+  ];
   const dialog = clerk.getByRole("dialog");
   await go(clerk, `#/events/${id}/sell`);
   await press(clerk, zh["till.open"]);
@@ -181,7 +220,12 @@ test("closing names an unavailable event, and asks for consent", async (t) => {
   const page = await tab(t);
   const dialog = page.getByRole("dialog");
   // A single node cannot lose an event. The API's tests stop one of three.
-  await page.route(`**/tills/${till_id}`, async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), unavailable: [{ name: "Lulu" }] } }), { times: 2 });
+  await page.route(
+    `**/tills/${till_id}`,
+    async (route) =>
+      route.fulfill({ json: { ...(await (await route.fetch()).json()), unavailable: [{ name: "Lulu" }] } }),
+    { times: 2 },
+  );
   await go(page, "#/till");
   await press(page, "Close till");
   await dialog.getByText("Lulu is unavailable.").waitFor();
@@ -194,9 +238,17 @@ test("closing names an unavailable event, and asks for consent", async (t) => {
 });
 
 test("amounts are read as people type them", async () => {
-  const { minorUnits } = await import(`data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/till/amount.js"))}`);
+  const { minorUnits } = await import(
+    `data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/till/amount.js"))}`
+  );
   const cents = (typed) => minorUnits(typed, 2);
-  assert.deepEqual(["1234.5", "1,234.50", "1.234,50", " € 1 234,5", "１２３４。５０元"].map(cents), Array(5).fill(123450));
-  assert.deepEqual([cents("0"), cents(".05"), cents("20,-"), cents("1,200"), minorUnits("5,000", 0), minorUnits("1.005", 3)], [0, 5, 2000, 120000, 5000, 1005]);
+  assert.deepEqual(
+    ["1234.5", "1,234.50", "1.234,50", " € 1 234,5", "１２３４。５０元"].map(cents),
+    Array(5).fill(123450),
+  );
+  assert.deepEqual(
+    [cents("0"), cents(".05"), cents("20,-"), cents("1,200"), minorUnits("5,000", 0), minorUnits("1.005", 3)],
+    [0, 5, 2000, 120000, 5000, 1005],
+  );
   assert.deepEqual(["", ".", "-5", "1e3", "0.005", "1,2,3", "ten", "9".repeat(20)].map(cents), Array(8).fill(NaN));
 });

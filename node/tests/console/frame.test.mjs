@@ -12,7 +12,11 @@ const PHONE = { viewport: { width: 390, height: 844 } };
 
 test("empty pages say what will appear on them", async (t) => {
   const page = await tab(t, { key: await rig.node.organiser("Newcomer") });
-  for (const [part, text] of [["", "Welcome to your box office"], ["events", "No events yet"], ["orders", "No orders yet"]]) {
+  for (const [part, text] of [
+    ["", "Welcome to your box office"],
+    ["events", "No events yet"],
+    ["orders", "No orders yet"],
+  ]) {
     await go(page, `#/${part}`);
     await page.getByText(text).waitFor();
     await inspect(page, `empty-${part}`);
@@ -76,7 +80,11 @@ test("a ticket's refund names its seat, and the order keeps its date and reason"
   await page.getByLabel("Reason").fill("Blocked <view>");
   await inspect(page, "refund-ticket");
   await press(page, /Refund 1 ticket/);
-  await page.locator(".timeline li", { hasText: seat }).filter({ hasText: "Reason: Blocked <view>" }).locator("time").waitFor();
+  await page
+    .locator(".timeline li", { hasText: seat })
+    .filter({ hasText: "Reason: Blocked <view>" })
+    .locator("time")
+    .waitFor();
   await inspect(page, "refunded-order");
 });
 
@@ -115,16 +123,26 @@ test("dates, errors and the scanner are in Chinese", async (t) => {
 });
 
 test("the server still has the words of each translated error", () => {
-  const source = ["node", "actors/domain"].flatMap((directory) => files(directory, ".rs")).map(read).join("").replace(/\\\n\s*/g, "");
-  const patterns = Object.entries(JSON.parse(read("node/interfaces/http/console/text/en/errors.json"))).filter(([key]) => key.startsWith("detail."));
-  assert.deepEqual(patterns.filter(([, text]) => text.split(/\{\w+\}/).some((part) => !source.includes(part))), []);
+  const source = ["node", "actors/domain"]
+    .flatMap((directory) => files(directory, ".rs"))
+    .map(read)
+    .join("")
+    .replace(/\\\n\s*/g, "");
+  const patterns = Object.entries(JSON.parse(read("node/interfaces/http/console/text/en/errors.json"))).filter(
+    ([key]) => key.startsWith("detail."),
+  );
+  assert.deepEqual(
+    patterns.filter(([, text]) => text.split(/\{\w+\}/).some((part) => !source.includes(part))),
+    [],
+  );
 });
 
 test("the console and the scanner work under a path prefix", async (t) => {
   const proxy = createServer((incoming, outgoing) => {
     const { method, headers } = incoming;
-    const forwarded = request(rig.node.url + incoming.url.replace(/^\/office/, ""), { method, headers },
-      (response) => response.pipe(outgoing.writeHead(response.statusCode, response.headers)));
+    const forwarded = request(rig.node.url + incoming.url.replace(/^\/office/, ""), { method, headers }, (response) =>
+      response.pipe(outgoing.writeHead(response.statusCode, response.headers)),
+    );
     incoming.pipe(forwarded).on("error", () => outgoing.destroy());
   }).listen(0, "127.0.0.1");
   await once(proxy, "listening");
@@ -138,8 +156,14 @@ test("the console and the scanner work under a path prefix", async (t) => {
   await page.locator(".heading .badge", { hasText: "Paused" }).waitFor();
   for (const hash of await page.locator("nav a").evaluateAll((links) => links.map((link) => link.hash))) {
     await go(page, hash);
-    const targets = await page.locator("a[href]").evaluateAll((links) => links.filter((link) => link.host === location.host).map((link) => link.href));
-    assert.deepEqual([...await page.locator(".problem").allInnerTexts(), ...targets.filter((href) => !href.includes(url))], [], hash);
+    const targets = await page
+      .locator("a[href]")
+      .evaluateAll((links) => links.filter((link) => link.host === location.host).map((link) => link.href));
+    assert.deepEqual(
+      [...(await page.locator(".problem").allInnerTexts()), ...targets.filter((href) => !href.includes(url))],
+      [],
+      hash,
+    );
   }
   await page.goto(`${url}/gate`);
   assert.equal(await page.evaluate(async () => (await navigator.serviceWorker.ready).scope), `${url}/gate`);

@@ -44,16 +44,18 @@ async function upload(page, button, name, buffer) {
 }
 
 /** Finds a seat on the screen by the line that names the seat under the pointer. */
-const find = (page, name) => page.getByRole("application").evaluate((canvas, name) => {
-  const [{ left, top, right, bottom }, hits] = [canvas.getBoundingClientRect(), []];
-  for (let y = top; y < bottom; y += 5) {
-    for (let x = left; x < right; x += 5) {
-      canvas.onpointermove({ offsetX: x - left, offsetY: y - top });
-      if (document.querySelector(".hall-pointed").textContent.toLowerCase().includes(`${name.toLowerCase()} ·`)) hits.push([x, y]);
+const find = (page, name) =>
+  page.getByRole("application").evaluate((canvas, name) => {
+    const [{ left, top, right, bottom }, hits] = [canvas.getBoundingClientRect(), []];
+    for (let y = top; y < bottom; y += 5) {
+      for (let x = left; x < right; x += 5) {
+        canvas.onpointermove({ offsetX: x - left, offsetY: y - top });
+        if (document.querySelector(".hall-pointed").textContent.toLowerCase().includes(`${name.toLowerCase()} ·`))
+          hits.push([x, y]);
+      }
     }
-  }
-  return [0, 1].map((axis) => hits.reduce((sum, hit) => sum + hit[axis], 0) / hits.length);
-}, name);
+    return [0, 1].map((axis) => hits.reduce((sum, hit) => sum + hit[axis], 0) / hits.length);
+  }, name);
 
 async function drag(page, from, to) {
   await page.mouse.move(...from);
@@ -76,7 +78,14 @@ test("a hall is drawn with the mouse, saved, and edited again", async (t) => {
   await shows(page, "40 seats");
   await field(page, "Number of rows").fill("5000");
   await page.getByText("Enter a number from 1 to 200.").waitFor();
-  for (const [label, value] of [["Section", "Stalls"], ["Number of rows", "3"], ["Seats per row", "8"], ["Curve (°)", "30"], ["First row", "c"]]) await field(page, label).fill(value);
+  for (const [label, value] of [
+    ["Section", "Stalls"],
+    ["Number of rows", "3"],
+    ["Seats per row", "8"],
+    ["Curve (°)", "30"],
+    ["First row", "c"],
+  ])
+    await field(page, label).fill(value);
   await field(page, "Seat numbers").selectOption("centre");
   await inspect(page, "hall-rows");
   await press(page, "Aisles");
@@ -89,7 +98,7 @@ test("a hall is drawn with the mouse, saved, and edited again", async (t) => {
   await drag(page, await find(page, "Row C, Seat 3"), await find(page, "Row C, Seat 4"));
   await inspect(page, "hall-bands");
   await press(page, "Wheelchair");
-  await page.mouse.click(...await find(page, "Row E, Seat 1"));
+  await page.mouse.click(...(await find(page, "Row E, Seat 1")));
   await press(page, "Erase");
   await drag(page, await find(page, "Row D, Seat 7"), await find(page, "Row D, Seat 3"));
   await shows(page, "21 seats");
@@ -102,9 +111,20 @@ test("a hall is drawn with the mouse, saved, and edited again", async (t) => {
   await upload(page, "Background", "plan.png", await page.screenshot());
   await field(page, "Opacity").fill("20");
 
-  const { sections: [stalls, tables, standing], categories, stage } = await save(page);
-  assert.deepEqual(stalls.rows.map(spelled), ["C: 7 5 3 1 | 2 4 6 8", "D: 7 5 3 1 | 2 4 6 8", "E: 7 5 3c 1w | 2 4 6 8"]);
-  assert.deepEqual(stalls.rows[0].seats.filter(({ category }) => categories[category].name === "Front").map(({ number }) => number), ["3", "1", "2", "4"]);
+  const {
+    sections: [stalls, tables, standing],
+    categories,
+    stage,
+  } = await save(page);
+  assert.deepEqual(stalls.rows.map(spelled), [
+    "C: 7 5 3 1 | 2 4 6 8",
+    "D: 7 5 3 1 | 2 4 6 8",
+    "E: 7 5 3c 1w | 2 4 6 8",
+  ]);
+  assert.deepEqual(
+    stalls.rows[0].seats.filter(({ category }) => categories[category].name === "Front").map(({ number }) => number),
+    ["3", "1", "2", "4"],
+  );
   assert.deepEqual([tables.rows.map(({ label }) => label), standing.capacity, stage.label], [["1", "2"], 150, "Stage"]);
 
   await go(page, "#/halls");
@@ -125,7 +145,10 @@ test("a hall is edited with the keyboard alone", async (t) => {
   const page = await start(t, "empty");
   await page.getByRole("button", { name: "Rows", exact: true }).press("Enter");
   await keys(page, "Shift+ArrowDown r Shift+R 4 ArrowRight Enter");
-  await page.getByRole("status").getByText(/Row A, Seat 1 · Standard · Wheelchair/i).waitFor({ state: "attached" });
+  await page
+    .getByRole("status")
+    .getByText(/Row A, Seat 1 · Standard · Wheelchair/i)
+    .waitFor({ state: "attached" });
   await keys(page, "5 ArrowRight ArrowRight Enter 6 ArrowDown Shift+Enter Control+z End Shift+ArrowLeft 2 Home Enter");
   await field(page, "Seat number").fill("2");
   await press(page, "Save hall");
@@ -134,7 +157,10 @@ test("a hall is edited with the keyboard alone", async (t) => {
   await page.getByRole("button", { name: "Show on the plan" }).press("Enter");
   await field(page, "Seat number").fill("2a");
   await inspect(page, "hall-seat");
-  assert.deepEqual((await save(page)).sections[0].rows.slice(0, 2).map(spelled), ["A: 1w 2c 3 | 4 5 6 7 8 9 10 11 12", "B: 2 2a 3 | 4 5 6 7 8 9 10"]);
+  assert.deepEqual((await save(page)).sections[0].rows.slice(0, 2).map(spelled), [
+    "A: 1w 2c 3 | 4 5 6 7 8 9 10 11 12",
+    "B: 2 2a 3 | 4 5 6 7 8 9 10",
+  ]);
 });
 
 test("unsaved work survives leaving, reloading and a colleague's save", async (t) => {
@@ -150,11 +176,17 @@ test("unsaved work survives leaving, reloading and a colleague's save", async (t
 
   const path = hallPath(page);
   await press(page, "Table");
-  await rig.node.call("PUT", path, { ...await rig.node.call("GET", path).then(({ name, version, organiser }) => ({ name, version, organiser })), plan: toPlan(TEMPLATES.theatre(String)) });
+  await rig.node.call("PUT", path, {
+    ...(await rig.node.call("GET", path).then(({ name, version, organiser }) => ({ name, version, organiser }))),
+    plan: toPlan(TEMPLATES.theatre(String)),
+  });
   await press(page, "Save hall");
   await press(page, "Save as a copy");
   await page.getByText("All changes saved").waitFor();
-  assert.deepEqual([(await rig.node.call("GET", path)).seats, (await rig.node.call("GET", hallPath(page))).seats], [600, 176]);
+  assert.deepEqual(
+    [(await rig.node.call("GET", path)).seats, (await rig.node.call("GET", hallPath(page))).seats],
+    [600, 176],
+  );
 
   await go(page, path.replace("/v1", "#"));
   await press(page, "Table");
@@ -164,7 +196,12 @@ test("unsaved work survives leaving, reloading and a colleague's save", async (t
   await shows(page, "600 seats");
 
   // Without room for a draft, the page asks before it is left.
-  await page.evaluate(() => void (Storage.prototype.setItem = () => { throw new DOMException("full", "QuotaExceededError"); }));
+  await page.evaluate(
+    () =>
+      void (Storage.prototype.setItem = () => {
+        throw new DOMException("full", "QuotaExceededError");
+      }),
+  );
   await press(page, "Table");
   await follow(page, "Halls");
   await page.getByRole("dialog").getByRole("button").last().click();
@@ -175,9 +212,24 @@ test("unsaved work survives leaving, reloading and a colleague's save", async (t
 
 test("a pretix plan keeps its seats through the editor, and is exported again", async (t) => {
   const [page, file] = [await start(t), read("config/plans/theatre.json")];
-  const seatsOf = ({ sections, categories }) => sections.map(({ name, capacity, rows = [] }) =>
-    [name, capacity, rows.map(spelled), rows.flatMap(({ seats }) => seats.map((seat) => [seat.guid, seat.restricted_view, categories[seat.category].name]))]).sort();
-  const direct = async (plan) => seatsOf(await rig.node.call("GET", `/v1/events/${(await rig.node.call("POST", "/v1/events?name=Direct", plan)).event_id}/layout`));
+  const seatsOf = ({ sections, categories }) =>
+    sections
+      .map(({ name, capacity, rows = [] }) => [
+        name,
+        capacity,
+        rows.map(spelled),
+        rows.flatMap(({ seats }) =>
+          seats.map((seat) => [seat.guid, seat.restricted_view, categories[seat.category].name]),
+        ),
+      ])
+      .sort();
+  const direct = async (plan) =>
+    seatsOf(
+      await rig.node.call(
+        "GET",
+        `/v1/events/${(await rig.node.call("POST", "/v1/events?name=Direct", plan)).event_id}/layout`,
+      ),
+    );
   await follow(page, "New hall");
   await upload(page, "Import plan", "broken.json", "{");
   await page.getByRole("alert").waitFor();
@@ -207,10 +259,16 @@ test("best seats follow the drawn stage, aisles and tables", async () => {
   async function offers(drawing, ...parties) {
     const plan = toPlan(drawing);
     const path = `/v1/events/${(await rig.node.call("POST", "/v1/events", { name: "Best", plan })).event_id}`;
-    await rig.node.call("PUT", `${path}/prices`, `currency = "EUR"\ntype = { id = "adult" }\nprices = { ${drawing.bands.map(({ name }) => `${name} = 10`)} }`);
+    await rig.node.call(
+      "PUT",
+      `${path}/prices`,
+      `currency = "EUR"\ntype = { id = "adult" }\nprices = { ${drawing.bands.map(({ name }) => `${name} = 10`)} }`,
+    );
     await rig.node.call("POST", `${path}/open`);
     const { sections } = await rig.node.call("GET", `${path}/layout`);
-    const names = sections.map(({ rows }) => rows.flatMap(({ label, seats }) => seats.map(({ number }) => label + number)));
+    const names = sections.map(({ rows }) =>
+      rows.flatMap(({ label, seats }) => seats.map(({ number }) => label + number)),
+    );
     const offered = [];
     for (const line of parties) {
       const hold = await rig.node.call("POST", `${path}/counter/holds`, { lines: [line] });
@@ -218,14 +276,26 @@ test("best seats follow the drawn stage, aisles and tables", async () => {
     }
     return offered;
   }
-  const hall = (...items) => [newArea("text", { label: "Screen", y: 900 }), newArea("stage", { label: "Altar", y: -150 }), ...items].reduce(add, { ...TEMPLATES.empty(String), items: [] });
+  const hall = (...items) =>
+    [newArea("text", { label: "Screen", y: 900 }), newArea("stage", { label: "Altar", y: -150 }), ...items].reduce(
+      add,
+      { ...TEMPLATES.empty(String), items: [] },
+    );
   const rows = (given) => newRows({ section: "Stalls", ...given });
 
   assert.deepEqual(await offers(TEMPLATES.theatre(String), { quantity: 2 }), ["A11 A12"]);
   assert.deepEqual(await offers(hall(rows({ numbering: "centre" })), { quantity: 4 }), ["A3 A1 A2 A4"]);
   // By its positions alone, this short curved row would be a table without aisles.
-  assert.deepEqual(await offers(hall(rows({ rows: 1, seats: 4, aisles: [2], curve: 200 }), rows({ rows: 1, seats: 3, y: 200, firstRow: 2 })), { quantity: 3 }), ["B1 B2 B3"]);
-  const tables = [2, 6].map((seats, at) => newTable({ section: "Tables", label: "ST"[at], shape: "long", seats, y: at * 150 }));
+  assert.deepEqual(
+    await offers(
+      hall(rows({ rows: 1, seats: 4, aisles: [2], curve: 200 }), rows({ rows: 1, seats: 3, y: 200, firstRow: 2 })),
+      { quantity: 3 },
+    ),
+    ["B1 B2 B3"],
+  );
+  const tables = [2, 6].map((seats, at) =>
+    newTable({ section: "Tables", label: "ST"[at], shape: "long", seats, y: at * 150 }),
+  );
   assert.deepEqual(await offers(hall(...tables), { quantity: 6 }, { quantity: 2 }), ["T1 T2 T3 T4 T5 T6", "S1 S2"]);
 });
 

@@ -53,10 +53,17 @@ test("an arena of 20,000 seats is panned, zoomed, moved and painted", async (t) 
   await page.getByLabel("Box").check();
   await measure("paint everything", () => drag(at(0.01, 0.99), at(1.1, -0.1)));
   await measure("undo and redo", () => keys("Control+z Control+z Control+z Control+y Control+y Control+y"));
-  await measure("check and keep the draft", () => page.waitForFunction(() => Object.values(localStorage).some((text) => text.length > 100_000), null, { polling: 500 }));
+  await measure("check and keep the draft", () =>
+    page.waitForFunction(() => Object.values(localStorage).some((text) => text.length > 100_000), null, {
+      polling: 500,
+    }),
+  );
   await measure("save", () => keys("Control+s").then(() => page.getByText("All changes saved").waitFor()));
 
   const { seats, categories } = await rig.node.call("GET", `/v1/halls/${id}`);
   assert.ok(seats >= 20_000);
-  assert.deepEqual(categories.map(({ name }) => name), ["Premium"]);
+  assert.deepEqual(
+    categories.map(({ name }) => name),
+    ["Premium"],
+  );
 });

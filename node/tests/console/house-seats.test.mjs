@@ -24,15 +24,28 @@ companion = "A/2"`;
 async function run(name) {
   const { node } = rig;
   const { plan } = await node.call("POST", "/v1/plans/convert", SKETCH);
-  const { event_id: id } = await node.call("POST", "/v1/events", { name, plan, organiser: "Opera", starts_at: new Date(Date.now() + 3e9) });
-  await node.call("PUT", `/v1/events/${id}/prices`, 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Premium = 45, Stalls = 30, Balcony = 20 }');
+  const { event_id: id } = await node.call("POST", "/v1/events", {
+    name,
+    plan,
+    organiser: "Opera",
+    starts_at: new Date(Date.now() + 3e9),
+  });
+  await node.call(
+    "PUT",
+    `/v1/events/${id}/prices`,
+    'currency = "EUR"\ntype = { id = "adult" }\nprices = { Premium = 45, Stalls = 30, Balcony = 20 }',
+  );
   const { performances } = await node.call("POST", `/v1/events/${id}/series`, { every: "day", count: 2 });
   await node.call("PATCH", `/v1/events/${id}/series`, { state: "open" });
   return [id, performances.at(-1).event_id];
 }
 
 const counts = async (id) => (await rig.node.call("GET", `/v1/events/${id}`)).seats;
-const blocked = (ids, expected) => until(`${expected} are blocked`, async () => String((await Promise.all(ids.map(counts))).map((it) => it.blocked)) === String(expected));
+const blocked = (ids, expected) =>
+  until(
+    `${expected} are blocked`,
+    async () => String((await Promise.all(ids.map(counts))).map((it) => it.blocked)) === String(expected),
+  );
 
 /** Walks to the first seat of the stalls. */
 async function enterStalls(page) {
@@ -54,7 +67,8 @@ test("an organiser keeps seats in a whole series, and releases them for one nigh
   await go(page, `#/events/${ids[0]}`);
   await enterStalls(page);
   await page.getByText("Stalls, Row A, Seat 1 · Premium · Wheelchair place · Available").waitFor();
-  for (const key of ["ArrowDown", "Enter", "ArrowRight", "ArrowRight", "ArrowRight", "Shift+Enter"]) await page.locator("canvas").press(key);
+  for (const key of ["ArrowDown", "Enter", "ArrowRight", "ArrowRight", "ArrowRight", "Shift+Enter"])
+    await page.locator("canvas").press(key);
   await press(page, "Block 4 seats");
   await page.getByLabel("Reason").fill("<Press>");
   await inspect(page, "house-seats-block");
@@ -63,7 +77,9 @@ test("an organiser keeps seats in a whole series, and releases them for one nigh
   await page.getByText("Row B, Seat 4 · Premium · Blocked: <Press>").waitFor();
   await inspect(page, "house-seats-overview");
   await press(page, "Show on the map: <Press>");
-  await until("the map is labelled", () => page.evaluate(() => ["Stage", "Stalls", "Balcony", "B", "7", "<Press>"].every((text) => window.written.has(text))));
+  await until("the map is labelled", () =>
+    page.evaluate(() => ["Stage", "Stalls", "Balcony", "B", "7", "<Press>"].every((text) => window.written.has(text))),
+  );
 
   await press(page, "Release <Press>");
   await press(page.getByRole("dialog"), "Release 4 seats");
@@ -72,10 +88,16 @@ test("an organiser keeps seats in a whole series, and releases them for one nigh
   const { tickets } = await rig.node.sell(ids[1], 1);
   assert.match(tickets[0].place, /^Stalls\/A\/1[23]$/, "the best seat is front and centre");
   await press(page, "Block seats by name");
-  await page.getByRole("dialog").getByLabel(/^Seats/).fill("stalls, Row a, Seats 12, 13");
+  await page
+    .getByRole("dialog")
+    .getByLabel(/^Seats/)
+    .fill("stalls, Row a, Seats 12, 13");
   await page.getByLabel("Reason").fill("Director");
   await press(page.getByRole("dialog"), "Block seats by name");
-  await page.getByRole("dialog", { name: "Some performances were not changed" }).getByText(/Row A, Seat 1[23]/).waitFor();
+  await page
+    .getByRole("dialog", { name: "Some performances were not changed" })
+    .getByText(/Row A, Seat 1[23]/)
+    .waitFor();
   await blocked(ids, [2, 4]);
   await inspect(page, "house-seats-partly");
 });

@@ -17,7 +17,10 @@ export async function identityProvider(test) {
   const issuer = `http://127.0.0.1:${server.address().port}`;
 
   function serve(consoleUrl, accounts, algorithm) {
-    const { privateKey } = algorithm === "ES384" ? generateKeyPairSync("ec", { namedCurve: "P-384" }) : generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const { privateKey } =
+      algorithm === "ES384"
+        ? generateKeyPairSync("ec", { namedCurve: "P-384" })
+        : generateKeyPairSync("rsa", { modulusLength: 2048 });
     const provider = new (require("oidc-provider").Provider)(issuer, {
       clients: [{ ...CLIENT, redirect_uris: [`${consoleUrl}/sso/callback`], id_token_signed_response_alg: algorithm }],
       jwks: { keys: [privateKey.export({ format: "jwk" })] },
@@ -34,11 +37,17 @@ export async function identityProvider(test) {
     server.on("request", async (request, response) => {
       if (!request.url.startsWith("/interaction/")) return handle(request, response);
       const accountId = request.url.split("?")[1];
-      if (!accountId) return response.setHeader("content-type", "text/html").end([...Object.keys(accounts), "cancel"].map((sub) => `<p><a href="?${sub}">${sub}</a>`).join(""));
+      if (!accountId)
+        return response
+          .setHeader("content-type", "text/html")
+          .end([...Object.keys(accounts), "cancel"].map((sub) => `<p><a href="?${sub}">${sub}</a>`).join(""));
       if (accountId === "cancel") return provider.interactionFinished(request, response, { error: "access_denied" });
       const grant = new provider.Grant({ accountId, clientId: CLIENT.client_id });
       grant.addOIDCScope("openid email profile groups");
-      return provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
+      return provider.interactionFinished(request, response, {
+        login: { accountId },
+        consent: { grantId: await grant.save() },
+      });
     });
   }
   return { issuer, serve };

@@ -18,7 +18,11 @@ const csv = (header, row) => [header, ...each(rows, row)].join("\r\n");
 const seat = (at) => `Block ${1 + Math.floor(at / 1000)};${1 + (Math.floor(at / 50) % 20)};${1 + (at % 50)}`;
 const person = (at) => `Zoë Müller${at};buyer${at}@example.org`;
 // Each row is an order with its own buyer, which is the most work per row.
-const sold = () => csv("Order;Barcode;Section;Row;Seat;Price;Name;Email", (at) => `K${at};${4e12 + at * 7919};${seat(at)};49,50 €;${person(at)}`);
+const sold = () =>
+  csv(
+    "Order;Barcode;Section;Row;Seat;Price;Name;Email",
+    (at) => `K${at};${4e12 + at * 7919};${seat(at)};49,50 €;${person(at)}`,
+  );
 const FILES = {
   orders: sold,
   "season-tickets": sold,
@@ -31,7 +35,11 @@ const FILES = {
 const node = await Node.start();
 
 /** Returns the node's CPU time in hundredths of a second. */
-const ticks = () => readFileSync(`/proc/${node.process.pid}/stat`, "utf8").split(" ").slice(13, 15).reduce((sum, part) => sum + Number(part), 0);
+const ticks = () =>
+  readFileSync(`/proc/${node.process.pid}/stat`, "utf8")
+    .split(" ")
+    .slice(13, 15)
+    .reduce((sum, part) => sum + Number(part), 0);
 
 /** Waits for an import that has outlasted its request. An empty file is refused at once, with 409 until then. */
 async function outlast(error, path) {
@@ -46,7 +54,11 @@ async function timed(method, path, body) {
 }
 
 try {
-  const { plan, seconds } = await timed("POST", "/v1/plans/seat-list?name=Stadium", csv("Section;Row;Seat;Band", (at) => `${seat(at)};All`));
+  const { plan, seconds } = await timed(
+    "POST",
+    "/v1/plans/seat-list?name=Stadium",
+    csv("Section;Row;Seat;Band", (at) => `${seat(at)};All`),
+  );
   console.log(`${rows} rows; seat list: ${seconds} s`);
   for (const kind of kinds.length ? kinds : Object.keys(FILES)) {
     const starts_at = `${new Date(Date.now() + 90 * 86400000).toISOString().slice(0, 10)}T19:00:00Z`;
@@ -57,9 +69,11 @@ try {
     const checked = await timed("POST", `${path}/imports/check?kind=${kind}`, file);
     const importing = timed("POST", `${path}/imports?kind=${kind}`, file);
     do waits.push((await timed("GET", path)).seconds);
-    while (!await Promise.race([importing, sleep(50)]));
+    while (!(await Promise.race([importing, sleep(50)])));
     const [imported, repeated] = [await importing, await timed("POST", `${path}/imports?kind=${kind}`, file)];
-    console.log(`${kind}: check ${checked.seconds} s, import ${imported.seconds} s (CPU ${imported.cpu} s), repeat ${repeated.seconds} s, longest wait ${Math.max(...waits)} s`);
+    console.log(
+      `${kind}: check ${checked.seconds} s, import ${imported.seconds} s (CPU ${imported.cpu} s), repeat ${repeated.seconds} s, longest wait ${Math.max(...waits)} s`,
+    );
     assert.deepEqual([checked.added, repeated.added, repeated.existing], [rows, 0, rows]);
     if (imported.seconds >= 30) process.exitCode = 1;
   }

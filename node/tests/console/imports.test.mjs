@@ -6,27 +6,40 @@ import { test } from "node:test";
 import { figure, go, inspect, press, rig, tab, texts } from "./browser.mjs";
 
 const choose = (page, text, encoding) =>
-  page.locator("dialog input[type=file]").setInputFiles({ name: "export.csv", mimeType: "text/csv", buffer: Buffer.from(text, encoding) });
+  page
+    .locator("dialog input[type=file]")
+    .setInputFiles({ name: "export.csv", mimeType: "text/csv", buffer: Buffer.from(text, encoding) });
 const seats = async (id) => (await rig.node.call("GET", `/v1/events/${id}`)).seats;
 
 async function start(t, name, options) {
-  const [id, page] = [await rig.node.theatre(name), await tab(t, { key: await rig.node.organiser("Opera"), ...options })];
+  const [id, page] = [
+    await rig.node.theatre(name),
+    await tab(t, { key: await rig.node.organiser("Opera"), ...options }),
+  ];
   await go(page, `#/events/${id}/imports`);
   return [id, page];
 }
 
 async function finish(page, label = "Done") {
   const end = page.getByRole("button", { name: label, exact: true });
-  await end.evaluate((button) => new Promise((opened) => (addEventListener("opened", () => opened(), { once: true }), button.click())));
+  await end.evaluate(
+    (button) => new Promise((opened) => (addEventListener("opened", () => opened(), { once: true }), button.click())),
+  );
 }
 
 test("orders are mapped, corrected and imported once, and their barcodes admit", async (t) => {
   const [id, page] = await start(t, "Tosca");
-  const file = (seat, price) => [
-    "Ticket sales;;", "", "Booking;EAN;Date;Section;Row;Seat;Price;Customer;Status",
-    "K-17;0040063813;1.2.2099;Stalls;C;5;62,00;Zoë Groß;paid", `K-17;0040063820;1.2.2099;Stalls;C;${seat};31,00;Zoë Groß;paid`,
-    `K-18;0040063837;1.2.2099;Balcony;A;9;${price};<b>Bo</b>;paid`, "K-19;0040063844;1.2.2099;Balcony;A;9;34,50;Cy;refunded", "Total;;;;;;127,50",
-  ].join("\r\n");
+  const file = (seat, price) =>
+    [
+      "Ticket sales;;",
+      "",
+      "Booking;EAN;Date;Section;Row;Seat;Price;Customer;Status",
+      "K-17;0040063813;1.2.2099;Stalls;C;5;62,00;Zoë Groß;paid",
+      `K-17;0040063820;1.2.2099;Stalls;C;${seat};31,00;Zoë Groß;paid`,
+      `K-18;0040063837;1.2.2099;Balcony;A;9;${price};<b>Bo</b>;paid`,
+      "K-19;0040063844;1.2.2099;Balcony;A;9;34,50;Cy;refunded",
+      "Total;;;;;;127,50",
+    ].join("\r\n");
   await inspect(page, "imports");
   await press(page, /^Orders/);
   await inspect(page, "imports-start");
@@ -61,8 +74,21 @@ test("orders are mapped, corrected and imported once, and their barcodes admit",
 test("each example file imports, even if the answer is lost", async (t) => {
   const [[id, page], en] = [await start(t, "Norma"), texts("en")];
   await rig.node.call("POST", `/v1/events/${id}/series`, { every: "day", count: 2 });
-  await page.route(/\/imports\?kind=guests/, async (route) => (await rig.node.call("POST", `/v1/events/${id}/imports?kind=guests`, en["import.guests.example"]), route.abort()));
-  const results = { "house-seats": "36 house seats", orders: "2 tickets", "season-tickets": "1 season ticket", guests: "3 guest tickets", vouchers: "2 vouchers", "promo-codes": "2 promo codes" };
+  await page.route(
+    /\/imports\?kind=guests/,
+    async (route) => (
+      await rig.node.call("POST", `/v1/events/${id}/imports?kind=guests`, en["import.guests.example"]),
+      route.abort()
+    ),
+  );
+  const results = {
+    "house-seats": "36 house seats",
+    orders: "2 tickets",
+    "season-tickets": "1 season ticket",
+    guests: "3 guest tickets",
+    vouchers: "2 vouchers",
+    "promo-codes": "2 promo codes",
+  };
   for (const [kind, result] of Object.entries(results)) {
     await press(page, new RegExp(`^${en[`import.${kind}`]}`));
     await choose(page, en[`import.${kind}.example`]);
@@ -76,14 +102,19 @@ test("each example file imports, even if the answer is lost", async (t) => {
 
 test("a seat that is taken after the preview stops the whole season, in Chinese", async (t) => {
   const [id, page] = await start(t, "魔笛", { locale: "zh-CN" });
-  const ids = (await rig.node.call("POST", `/v1/events/${id}/series`, { every: "week", count: 3 })).performances.map((one) => one.event_id);
+  const ids = (await rig.node.call("POST", `/v1/events/${id}/series`, { every: "week", count: 3 })).performances.map(
+    (one) => one.event_id,
+  );
   const sold = () => Promise.all(ids.map(async (one) => (await seats(one)).sold));
   await press(page, /^套票/);
   await choose(page, "条码,区域,排,座位,票价,姓名\n880001,Stalls,E,1,180,王芳\n880002,Stalls,E,2,180,李波\n");
   await page.getByText("尚未导入任何内容。").waitFor();
   await rig.node.call("POST", `/v1/events/${ids[2]}/imports?kind=guests`, "Name,Seat\nAda,Stalls E2\n");
   await press(page, "导入 2 张套票");
-  await page.locator(".import-errors").getByText(/已售出/).waitFor();
+  await page
+    .locator(".import-errors")
+    .getByText(/已售出/)
+    .waitFor();
   assert.deepEqual(await sold(), [0, 0, 1]);
   await inspect(page, "imports-season-zh");
   await page.uncheck(`[name=event-${ids[2]}]`);

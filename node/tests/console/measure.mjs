@@ -1,6 +1,6 @@
 // Measures lists, reports and exports on one node with 1,000 events, of which STADIUMS (10) have 100,000 orders each.
 // Each figure is the median of three. `check browser` installs what it needs. Run it with a release build:
-//   NODE_PATH=TOOLS/browser/node_modules ONSALE=PROGRAM node node/tests/console/measure.mjs
+//   ONSALE=PROGRAM node node/tests/console/measure.mjs
 
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -14,7 +14,8 @@ import { Node, each, read, stadium, until } from "./node.mjs";
 const [EVENTS, STADIUMS, ORDERS, AT_ONCE] = [1000, Number(process.env.STADIUMS ?? 10), 100000, 2000];
 
 const node = await Node.start();
-const megabytes = () => Math.round(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.pid}/status`, "utf8"))[1] / 1024);
+const megabytes = () =>
+  Math.round(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.pid}/status`, "utf8"))[1] / 1024);
 
 /** Makes a packed call of `SessionService`. */
 function packed(kind, event, key, ...body) {
@@ -36,21 +37,44 @@ function newKey() {
 async function sellOut(event, partnerKey) {
   const connection = connect(node.partners);
   const path = "/onsale.channel.v1.SessionService/Session";
-  const stream = connection.request({ ":method": "POST", ":path": path, "content-type": "application/grpc", authorization: `Bearer ${partnerKey}` }).resume();
+  const stream = connection
+    .request({
+      ":method": "POST",
+      ":path": path,
+      "content-type": "application/grpc",
+      authorization: `Bearer ${partnerKey}`,
+    })
+    .resume();
   for (let first = 0; first < ORDERS; first += AT_ONCE) {
     const calls = each(AT_ONCE, (at) => {
       const [hold, order, buyer, seat] = [newKey(), newKey(), Buffer.alloc(16), Buffer.alloc(4)];
       buyer.write(`buyer ${first + at}`);
       seat.writeUInt32LE(first + at);
-      return [packed(1, event, hold, hold, buyer, Buffer.of(0, 0, 0, 0, 1, 1, 1, 0, 0, 0), seat), packed(4, event, order, hold, order, Buffer.from("\x04card"))];
+      return [
+        packed(1, event, hold, hold, buyer, Buffer.of(0, 0, 0, 0, 1, 1, 1, 0, 0, 0), seat),
+        packed(4, event, order, hold, order, Buffer.from("\x04card")),
+      ];
     }).flat();
     calls.forEach((call, at) => call.writeUInt32LE(2 * first + at, 4));
     const bytes = Buffer.concat(calls);
     // The head of a gRPC message, and that of protobuf's field 2 with a length of three bytes.
-    const head = Buffer.of(0, 0, 0, 0, 0, 0x12, 0x80 | (bytes.length & 0x7f), 0x80 | ((bytes.length >> 7) & 0x7f), bytes.length >> 14);
+    const head = Buffer.of(
+      0,
+      0,
+      0,
+      0,
+      0,
+      0x12,
+      0x80 | (bytes.length & 0x7f),
+      0x80 | ((bytes.length >> 7) & 0x7f),
+      bytes.length >> 14,
+    );
     head.writeUInt32BE(bytes.length + 4, 1);
     stream.write(Buffer.concat([head, bytes]));
-    await until("the orders are placed", async () => (await node.call("GET", `/v1/events/${event}`)).orders === first + AT_ONCE);
+    await until(
+      "the orders are placed",
+      async () => (await node.call("GET", `/v1/events/${event}`)).orders === first + AT_ONCE,
+    );
   }
   await once(stream.end(), "close");
   connection.close();
@@ -69,13 +93,14 @@ async function measure(name, work) {
   console.log(`${name}: ${Math.round(times.sort((a, b) => a - b)[1])} ms, memory +${most - before} MB ${told ?? ""}`);
 }
 
-const get = (path) => measure(path, async () => {
-  const answer = await node.fetch("GET", path);
-  if (!answer.ok) throw new Error(await answer.text());
-  let bytes = 0;
-  for await (const part of answer.body) bytes += part.length;
-  return `(${Math.round(bytes / 1000)} kB)`;
-});
+const get = (path) =>
+  measure(path, async () => {
+    const answer = await node.fetch("GET", path);
+    if (!answer.ok) throw new Error(await answer.text());
+    let bytes = 0;
+    for await (const part of answer.body) bytes += part.length;
+    return `(${Math.round(bytes / 1000)} kB)`;
+  });
 
 await node.call("POST", "/v1/partners", { name: "Shop" });
 const { key } = await node.call("POST", "/v1/keys", { partner_id: 1 });
@@ -95,18 +120,38 @@ for (const format of ["xlsx", "csv", "ndjson"]) await get(`/v1/reports/orders?fo
 await get("/v1/reports/returning-buyers");
 
 const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-const browser = await createRequire(import.meta.url)("playwright-core").chromium.launch({ executablePath, args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"] });
+const browser = await createRequire(new URL("../../interfaces/", import.meta.url))("playwright-core").chromium.launch({
+  executablePath,
+  args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+});
 const page = await browser.newPage({ extraHTTPHeaders: { authorization: `Bearer ${node.key}` } });
 await page.goto(`${node.url}/#/api`);
 await page.waitForSelector(".call");
-for (const hash of ["#/", "#/events", "#/events?q=evening+77", "#/orders", "#/orders?q=buyer+777", "#/orders?q=nobody", `#/events/${event}/orders`, `#/events/${event}`]) {
+for (const hash of [
+  "#/",
+  "#/events",
+  "#/events?q=evening+77",
+  "#/orders",
+  "#/orders?q=buyer+777",
+  "#/orders?q=nobody",
+  `#/events/${event}/orders`,
+  `#/events/${event}`,
+]) {
   await measure(`page ${hash}`, async () => {
-    await page.evaluate((hash) => new Promise((drawn) => {
-      addEventListener("opened", () => requestAnimationFrame(() => setTimeout(drawn)), { once: true });
-      history.replaceState(null, "", hash);
-      dispatchEvent(new Event("hashchange"));
-    }), hash);
-    return page.evaluate(() => document.querySelector(".problem")?.textContent ?? `(${document.querySelectorAll("tbody tr, .event-list li").length} rows)`);
+    await page.evaluate(
+      (hash) =>
+        new Promise((drawn) => {
+          addEventListener("opened", () => requestAnimationFrame(() => setTimeout(drawn)), { once: true });
+          history.replaceState(null, "", hash);
+          dispatchEvent(new Event("hashchange"));
+        }),
+      hash,
+    );
+    return page.evaluate(
+      () =>
+        document.querySelector(".problem")?.textContent ??
+        `(${document.querySelectorAll("tbody tr, .event-list li").length} rows)`,
+    );
   });
 }
 await browser.close();

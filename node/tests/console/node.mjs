@@ -39,12 +39,24 @@ export class Node {
     const [peer, partner, http, shop] = await freeAddresses(4);
     node.folder = mkdtempSync(join(tmpdir(), "onsale-console-"));
     [node.url, node.partners, node.shop] = [http, partner, shop].map((address) => `http://${address}`);
-    writeFileSync(join(node.folder, "node.toml"), [
-      "[node]", `peer_address = "${peer}"`, `partner_address = "${partner}"`, `http_address = "${http}"`, nodeLines,
-      "[shop]", `address = "${shop}"`, shopLines, config,
-    ].join("\n"));
+    writeFileSync(
+      join(node.folder, "node.toml"),
+      [
+        "[node]",
+        `peer_address = "${peer}"`,
+        `partner_address = "${partner}"`,
+        `http_address = "${http}"`,
+        nodeLines,
+        "[shop]",
+        `address = "${shop}"`,
+        shopLines,
+        config,
+      ].join("\n"),
+    );
     node.run();
-    [, node.key, node.link] = await until("the first key is printed", () => node.printed(/shown once\): (\S+)\nonsale: open (\S+)\n/));
+    [, node.key, node.link] = await until("the first key is printed", () =>
+      node.printed(/shown once\): (\S+)\nonsale: open (\S+)\n/),
+    );
     return node;
   }
 
@@ -72,7 +84,11 @@ export class Node {
   }
 
   fetch(method, path, body, key = this.key) {
-    return fetch(this.url + path, { method, headers: { authorization: `Bearer ${key}` }, body: typeof body === "string" ? body : JSON.stringify(body) });
+    return fetch(this.url + path, {
+      method,
+      headers: { authorization: `Bearer ${key}` },
+      body: typeof body === "string" ? body : JSON.stringify(body),
+    });
   }
 
   /** Calls as the first operator, and expects success. */
@@ -90,7 +106,13 @@ export class Node {
 
   /** Makes the sample theatre in Berlin, and returns its id. */
   async theatre(name, { open = true, starts = "2099-02-01T19:30:00+01:00" } = {}) {
-    const about = new URLSearchParams({ name, venue: "Große Bühne", organiser: "Opera", starts_at: starts, test_mode: true });
+    const about = new URLSearchParams({
+      name,
+      venue: "Große Bühne",
+      organiser: "Opera",
+      starts_at: starts,
+      test_mode: true,
+    });
     const { event_id: id } = await this.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
     await this.call("PUT", `/v1/events/${id}/prices`, read("node/interfaces/http/console/sample/prices.toml"));
     await this.call("PUT", `/v1/events/${id}/listing`, { kind: "opera", city: "Berlin", zone: "Europe/Berlin" });
@@ -107,10 +129,24 @@ export class Node {
 /** Puts 250 rows of 400 seats on sale, and returns the event's id. */
 export async function stadium(node) {
   const origin = { x: 0, y: 0 };
-  const seat = (x, y) => ({ seat_guid: `${y}-${x}`, seat_number: String(x + 1), position: { x: x * 10, y: y * 10 }, category: "All" });
+  const seat = (x, y) => ({
+    seat_guid: `${y}-${x}`,
+    seat_number: String(x + 1),
+    position: { x: x * 10, y: y * 10 },
+    category: "All",
+  });
   const rows = each(250, (y) => ({ row_number: String(y + 1), position: origin, seats: each(400, (x) => seat(x, y)) }));
-  const plan = { name: "Field", size: { width: 4000, height: 2500 }, categories: [{ name: "All" }], zones: [{ name: "Field", position: origin, rows }] };
-  const { event_id: id } = await node.call("POST", "/v1/events", { name: "Stadium", plan, rules: { hold_seats_max: 100 } });
+  const plan = {
+    name: "Field",
+    size: { width: 4000, height: 2500 },
+    categories: [{ name: "All" }],
+    zones: [{ name: "Field", position: origin, rows }],
+  };
+  const { event_id: id } = await node.call("POST", "/v1/events", {
+    name: "Stadium",
+    plan,
+    rules: { hold_seats_max: 100 },
+  });
   await node.call("PUT", `/v1/events/${id}/prices`, 'currency = "EUR"\ntype = { id = "adult" }\nprices = { All = 50 }');
   await node.call("POST", `/v1/events/${id}/open`);
   return id;

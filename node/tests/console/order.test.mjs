@@ -21,7 +21,12 @@ const confirmations = (page, state) => step(page, "Email: order confirmation").g
 /** Opens an order as the clerk Cleo. */
 async function openOrder(t, id, { order_id }, options) {
   const { partner_id } = await rig.node.call("POST", "/v1/partners", { name: `Counter ${id}` });
-  const { key } = await rig.node.call("POST", "/v1/keys", { role: "box-office", organiser: "Opera", partner_id, holder: "Cleo" });
+  const { key } = await rig.node.call("POST", "/v1/keys", {
+    role: "box-office",
+    organiser: "Opera",
+    partner_id,
+    holder: "Cleo",
+  });
   const page = await tab(t, { key, ...options });
   await page.addInitScript(() => (window.print = () => {}));
   await go(page, `#/events/${id}/orders/${order_id}`);
@@ -41,7 +46,12 @@ async function printed(page, within, button, file) {
   const text = (await page.innerText("body")).replace(/\s+/g, " ");
   const pdf = await page.pdf({ preferCSSPageSize: true, path: join(process.env.PICTURES, `${file}.pdf`) });
   await page.emulateMedia({ media: "screen" });
-  return { text, widths: [...pdf.toString("latin1").matchAll(/MediaBox \[0 0 ([\d.]+)/g)].map(([, points]) => Math.round(points * 25.4 / 72)) };
+  return {
+    text,
+    widths: [...pdf.toString("latin1").matchAll(/MediaBox \[0 0 ([\d.]+)/g)].map(([, points]) =>
+      Math.round((points * 25.4) / 72),
+    ),
+  };
 }
 
 test("a clerk corrects an address and resends, and the timeline says what went out", async (t) => {
@@ -53,9 +63,17 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await page.locator("dialog", { hasText: "sends no email" }).waitFor();
   await press(page.locator("dialog"), "Close");
 
-  await until("the first email is passed over", async () => (await rig.node.call("GET", `/v1/events/${id}/notifications`)).destinations[0].waiting === 0);
+  await until(
+    "the first email is passed over",
+    async () => (await rig.node.call("GET", `/v1/events/${id}/notifications`)).destinations[0].waiting === 0,
+  );
   const { port, messages } = await smtpServer(t);
-  await rig.node.call("PUT", "/v1/mail-server?organiser=Opera", { host: "127.0.0.1", port, security: "none", sender: "office@opera.example" });
+  await rig.node.call("PUT", "/v1/mail-server?organiser=Opera", {
+    host: "127.0.0.1",
+    port,
+    security: "none",
+    sender: "office@opera.example",
+  });
   await press(page, "Edit contact details");
   await fillIn(page, { email: "ada@buyer,example" }, "Save");
   await page.getByText("must be an email address").waitFor();
@@ -69,7 +87,10 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await press(page, texts("en")["unknown.again"]);
   await confirmations(page, "Sent").nth(1).waitFor();
   assert.equal(await step(page, "Email:").count(), 3, "a lost answer sends no second email");
-  assert.deepEqual(messages.map((message) => /\w+(?=@buyer\.example)/.exec(message)[0]), ["ada", "ada"]);
+  assert.deepEqual(
+    messages.map((message) => /\w+(?=@buyer\.example)/.exec(message)[0]),
+    ["ada", "ada"],
+  );
   assert.equal(await page.locator(".ticket").first().getAttribute("data-code"), order.tickets[0].code);
 
   await press(page.locator(".ticket").first(), "Link wristband");
@@ -80,7 +101,8 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await fillIn(page, { holder: "Bo", email: "bo@buyer.example" }, "Transfer ticket");
   await step(page, "Ticket 1-1 checked in at north").waitFor();
   await until("Bo gets the ticket", () => messages.some((message) => message.includes("bo@buyer.example")));
-  for (const what of ["Contact details saved", "Tickets resent", "Ticket 1-2 transferred"]) assert.match(await step(page, what).innerText(), /Cleo/);
+  for (const what of ["Contact details saved", "Tickets resent", "Ticket 1-2 transferred"])
+    assert.match(await step(page, what).innerText(), /Cleo/);
   await inspect(page, "order");
 
   const manager = await tab(t, { key: await rig.node.organiser("Opera") });
@@ -96,7 +118,11 @@ test("a clerk corrects an address and resends, and the timeline says what went o
 test("tickets and the receipt print alone, on A4 and on 80 mm", async (t) => {
   const id = await rig.node.theatre("Aida");
   await rig.node.call("PUT", `/v1/events/${id}/prices`, prices("tax = 7"));
-  await rig.node.call("PUT", "/v1/profile?organiser=Opera", { name: "City Opera", address: "1 High Street", vat_number: "DE123456789" });
+  await rig.node.call("PUT", "/v1/profile?organiser=Opera", {
+    name: "City Opera",
+    address: "1 High Street",
+    vat_number: "DE123456789",
+  });
   const order = await rig.node.sell(id, 4, { tendered: 45000 });
   const page = await openOrder(t, id, order);
   const a4 = await printed(page, page, "Print tickets", "tickets-a4");
@@ -116,7 +142,10 @@ test("tickets and the receipt print alone, on A4 and on 80 mm", async (t) => {
   assert.match(receipt.text, /Cash received €450\.00 Change €20\.81/);
 
   await rig.node.call("POST", `/v1/events/${id}/orders/${order.order_id}/take-back`, { places: [1], reason: "ill" });
-  assert.match((await printed(page, page, "Print receipt", "receipt-refund")).text, /3 × Adult.*on €300\.00 €21\.00.*Refund to be collected/);
+  assert.match(
+    (await printed(page, page, "Print receipt", "receipt-refund")).text,
+    /3 × Adult.*on €300\.00 €21\.00.*Refund to be collected/,
+  );
 });
 
 test("a Chinese receipt adds tax that the prices do not include", async (t) => {
@@ -132,7 +161,11 @@ test("a season ticket is corrected on every date, one date is postponed, and the
   const id = await rig.node.theatre("Ring");
   const { performances } = await rig.node.call("POST", `/v1/events/${id}/series`, { every: "day", count: 3 });
   const dates = performances.map(({ event_id }) => event_id);
-  await rig.node.call("POST", `/v1/events/${id}/imports?kind=season-tickets`, "Barcode,Seat,Price,Email\nOLD-1,Balcony A1,90,typo@season.example");
+  await rig.node.call(
+    "POST",
+    `/v1/events/${id}/imports?kind=season-tickets`,
+    "Barcode,Seat,Price,Email\nOLD-1,Balcony A1,90,typo@season.example",
+  );
   const page = await tab(t, { key: await rig.node.organiser("Opera") });
   await go(page, `#/events/${dates[1]}/details`);
   await press(page, "Postpone event");

@@ -17,7 +17,12 @@ async function furnish() {
   await node.call("POST", "/v1/keys", { log_in: "ada@example.org", role: "organiser", organiser: "Opera" });
   await node.call("POST", `/v1/events/${queued}/queue`, { lobby_at: "2020-01-01", opens_at: "2099-01-01" });
   await node.call("POST", `/v1/events/${id}/block`, { names: ["Stalls/D"], purpose: "press" });
-  for (const [quantity, name] of [[4, "王芳"], [1, ""], [6, "Jan de Vries"]]) for (const event of [earlier, id]) await node.sell(event, quantity, { name });
+  for (const [quantity, name] of [
+    [4, "王芳"],
+    [1, ""],
+    [6, "Jan de Vries"],
+  ])
+    for (const event of [earlier, id]) await node.sell(event, quantity, { name });
   order = await node.sell(id, 2, { name: "Zoë Müller", mail: "zoe@example.org" });
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code: order.tickets[0].code });
   await node.call("POST", `/v1/events/${earlier}/pause`);
@@ -46,7 +51,9 @@ async function furnish() {
     gate: [`${at}/gate`, `${of}/gate`],
     emails: [`${at}/emails`, `${of}/emails`],
     details: [`${at}/details`, `${of}/listing`],
-    ...Object.fromEntries(reports.map((name) => [`report-${name}`, [`${at}/reports?report=${name}`, `${of}/reports/${name}`]])),
+    ...Object.fromEntries(
+      reports.map((name) => [`report-${name}`, [`${at}/reports?report=${name}`, `${of}/reports/${name}`]]),
+    ),
   };
 }
 
@@ -67,7 +74,12 @@ async function onEach(page, name, look) {
   return found;
 }
 
-for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "en-GB"], ["light", "zh-CN"], ["dark", "zh-CN"]]) {
+for (const [colorScheme, locale] of [
+  ["light", "en-GB"],
+  ["dark", "en-GB"],
+  ["light", "zh-CN"],
+  ["dark", "zh-CN"],
+]) {
   test(`axe finds no fault on any page: ${colorScheme}, ${locale}`, async (t) => {
     const page = await tab(t, { colorScheme, locale });
     const axe = () => violations(page);
@@ -80,13 +92,19 @@ for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "en-GB"], ["li
 }
 
 /** Finds sideways scrolling, text that is cut or sticks out of its control, and controls too small for a thumb. */
-const misfits = (page, least = 0) => page.evaluate((least) => {
-  const shown = (selector) => [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility() && !one.matches(".skip"));
-  const cut = shown("html, button, .button, nav a, .badge, h1, h2, dd, dt, .card, .field > span").filter((one) => one.scrollWidth > one.clientWidth + 1);
-  const scrolled = least ? shown(".table").filter((one) => one.scrollWidth > one.clientWidth + 1) : [];
-  const small = shown("button, .button, nav a, select, input:not([type=checkbox], [type=radio])").filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < least);
-  return [...cut, ...scrolled, ...small].map((one) => one.outerHTML.slice(0, 120));
-}, least);
+const misfits = (page, least = 0) =>
+  page.evaluate((least) => {
+    const shown = (selector) =>
+      [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility() && !one.matches(".skip"));
+    const cut = shown("html, button, .button, nav a, .badge, h1, h2, dd, dt, .card, .field > span").filter(
+      (one) => one.scrollWidth > one.clientWidth + 1,
+    );
+    const scrolled = least ? shown(".table").filter((one) => one.scrollWidth > one.clientWidth + 1) : [];
+    const small = shown("button, .button, nav a, select, input:not([type=checkbox], [type=radio])").filter(
+      (one) => Math.min(one.offsetWidth, one.offsetHeight) < least,
+    );
+    return [...cut, ...scrolled, ...small].map((one) => one.outerHTML.slice(0, 120));
+  }, least);
 
 test("every page fits 360 pixels, with targets of 44", async (t) => {
   const page = await tab(t, { viewport: { width: 360, height: 740 }, hasTouch: true });
@@ -95,18 +113,35 @@ test("every page fits 360 pixels, with targets of 44", async (t) => {
 
 test("both languages have the same texts, and the scripts name no other", () => {
   // The translation of an error may leave out a technical parameter.
-  const parameters = (all) => Object.entries(all).filter(([key]) => !key.startsWith("detail.")).sort().map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
+  const parameters = (all) =>
+    Object.entries(all)
+      .filter(([key]) => !key.startsWith("detail."))
+      .sort()
+      .map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
   assert.deepEqual(parameters(texts("zh")), parameters(texts("en")));
-  const named = files("node/interfaces/http", ".js").flatMap((path) => [...read(path).matchAll(/\bt\("([^"]+)"/g)].map((match) => match[1]));
+  const named = files("node/interfaces/http", ".js").flatMap((path) =>
+    [...read(path).matchAll(/\bt\(\s*"([^"]+)"/g)].map((match) => match[1]),
+  );
   assert.ok(named.length > 300);
   const [en, zh] = [texts("en"), texts("zh")];
-  assert.deepEqual(named.filter((key) => !(key in en)), []);
-  assert.deepEqual(Object.keys(en).filter((key) => key.startsWith("detail.") && zh[key].match(/\{\w+\}/g)?.some((name) => !en[key].includes(name))), []);
+  assert.deepEqual(
+    named.filter((key) => !(key in en)),
+    [],
+  );
+  assert.deepEqual(
+    Object.keys(en).filter(
+      (key) => key.startsWith("detail.") && zh[key].match(/\{\w+\}/g)?.some((name) => !en[key].includes(name)),
+    ),
+    [],
+  );
 });
 
 test("nothing is cut when texts are 1.4 times as long", async (t) => {
   const page = await tab(t, { viewport: { width: 360, height: 740 } });
-  const longer = (text) => text.replace(/\{\w+\}|\p{L}+/gu, (word) => (word[0] === "{" ? word : word + word.slice(0, Math.round(word.length * 0.4))));
+  const longer = (text) =>
+    text.replace(/\{\w+\}|\p{L}+/gu, (word) =>
+      word[0] === "{" ? word : word + word.slice(0, Math.round(word.length * 0.4)),
+    );
   const json = Object.fromEntries(Object.entries(texts("en")).map(([key, text]) => [key, longer(text)]));
   await page.route("**/text/en.json", (route) => route.fulfill({ json }));
   assert.deepEqual(await onEach(page, null, () => misfits(page)), []);
@@ -116,33 +151,64 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
   test(`the role ${role} is offered the pages and actions that the API allows it, and no others`, async (t) => {
     await furnished;
     const organiser = ["organiser", "box-office", "scanner"].includes(role) ? "Opera" : undefined;
-    const { key, key_id } = await rig.node.call("POST", "/v1/keys", { role, organiser, partner_id: role === "box-office" ? 1 : undefined });
+    const { key, key_id } = await rig.node.call("POST", "/v1/keys", {
+      role,
+      organiser,
+      partner_id: role === "box-office" ? 1 : undefined,
+    });
     const page = await tab(t, { key });
     /** The bodies are no requests: a caller with the right is told so, and nothing happens. */
-    const isAllowed = async (method, path) => (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
+    const isAllowed = async (method, path) =>
+      (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
     const [of, gone] = [`/v1/events/${id}`, "00000000-0000-7000-8000-000000000000"];
     const actions = {
       home: [[/^New event$/, "POST", "/v1/events"]],
-      now: [[/^Pause$/, "POST", `/v1/events/${queued}/pause`], [/^End sales$/, "POST", `${of}/block`], [/500 buyers/, "POST", `${of}/rehearsal`]],
+      now: [
+        [/^Pause$/, "POST", `/v1/events/${queued}/pause`],
+        [/^End sales$/, "POST", `${of}/block`],
+        [/500 buyers/, "POST", `${of}/rehearsal`],
+      ],
       sell: [[/^Sell 2/, "POST", `${of}/counter/orders`]],
-      order: [[/^Refund tickets$/, "POST", `${of}/orders/${gone}/counter-refund`], [/^Goodwill refund$/, "POST", `${of}/orders/${gone}/goodwill`], [/^Reissue ticket$/, "POST", `${of}/orders/${gone}/tickets/1/reissue`]],
+      order: [
+        [/^Refund tickets$/, "POST", `${of}/orders/${gone}/counter-refund`],
+        [/^Goodwill refund$/, "POST", `${of}/orders/${gone}/goodwill`],
+        [/^Reissue ticket$/, "POST", `${of}/orders/${gone}/tickets/1/reissue`],
+      ],
       queue: [[/^Set admission rate$/, "PUT", `${of}/queue`]],
       prices: [[/^Save$/, "PATCH", `${of}/terms`]],
       payments: [[/^Upload statement$/, "POST", `${of}/bank-transfers/statement`]],
       gate: [[/^Check in$/, "POST", `${of}/gate/redeem`]],
-      details: [[/^Save$/, "PUT", `${of}/listing`], [/^Cancel event$/, "POST", `${of}/cancel`], [/^Copy/, "POST", "/v1/events"]],
+      details: [
+        [/^Save$/, "PUT", `${of}/listing`],
+        [/^Cancel event$/, "POST", `${of}/cancel`],
+        [/^Copy/, "POST", "/v1/events"],
+      ],
       "report-settlement": [[/^Close period$/, "POST", `${of}/books/close`]],
       cluster: [[/^Drain$/, "POST", "/v1/nodes/x/drain"]],
-      access: [[/^Create API key$/, "POST", "/v1/keys"], [/^Add a partner$/, "POST", "/v1/partners"]],
+      access: [
+        [/^Create API key$/, "POST", "/v1/keys"],
+        [/^Add a partner$/, "POST", "/v1/partners"],
+      ],
     };
     const refused = [];
     page.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
     for (const [name, [hash, needed]] of Object.entries(pages)) {
       await go(page, hash);
       const mayOpen = await isAllowed("GET", needed);
-      assert.deepEqual(await page.locator("main .problem strong").allInnerTexts(), mayOpen ? [] : ["You do not have permission to do this"], name);
+      assert.deepEqual(
+        await page.locator("main .problem strong").allInnerTexts(),
+        mayOpen ? [] : ["You do not have permission to do this"],
+        name,
+      );
       for (const [label, method, path] of actions[name] ?? []) {
-        assert.equal((await page.getByRole("button", { name: label }).or(page.getByRole("link", { name: label })).count()) > 0, await isAllowed(method, path), `${name}: ${label}`);
+        assert.equal(
+          (await page
+            .getByRole("button", { name: label })
+            .or(page.getByRole("link", { name: label }))
+            .count()) > 0,
+          await isAllowed(method, path),
+          `${name}: ${label}`,
+        );
       }
     }
     assert.deepEqual(refused, []);

@@ -13,9 +13,17 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   const { node } = rig;
   let [connected, secret] = ["", "whsec_other"];
   const stripe = createServer(async ({ headers, method, url }, response) => {
-    const session = { object: "checkout.session", id: "cs_1", url: "https://pay.invalid", status: url.endsWith("/expire") ? "expired" : "open" };
+    const session = {
+      object: "checkout.session",
+      id: "cs_1",
+      url: "https://pay.invalid",
+      status: url.endsWith("/expire") ? "expired" : "open",
+    };
     if (session.status === "expired") {
-      const [body, now] = [JSON.stringify({ account: "acct_1", data: { object: session } }), Math.floor(Date.now() / 1000)];
+      const [body, now] = [
+        JSON.stringify({ account: "acct_1", data: { object: session } }),
+        Math.floor(Date.now() / 1000),
+      ];
       const signature = createHmac("sha256", secret).update(`${now}.${body}`).digest("hex");
       await fetch(address, { method: "POST", body, headers: { "stripe-signature": `t=${now},v1=${signature}` } });
     }
@@ -23,11 +31,17 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
     connected = headers["stripe-account"];
     const isKnown = headers.authorization === "Bearer sk_test_right";
     response.writeHead(isKnown ? 200 : 401, { "request-id": "req_7", connection: "close" });
-    response.end(JSON.stringify(isKnown ? answer : { error: { type: "invalid_request_error", message: "Invalid API Key" } }));
+    response.end(
+      JSON.stringify(isKnown ? answer : { error: { type: "invalid_request_error", message: "Invalid API Key" } }),
+    );
   }).listen(0, "127.0.0.1");
   await once(stripe, "listening");
   t.after(() => stripe.close());
-  const { event_id } = await node.call("POST", "/v1/events?name=Gala&organiser=Opera&dedupe=true", read("node/tests/plans/hall.json"));
+  const { event_id } = await node.call(
+    "POST",
+    "/v1/events?name=Gala&organiser=Opera&dedupe=true",
+    read("node/tests/plans/hall.json"),
+  );
 
   const operator = await tab(t);
   const dialog = operator.getByRole("dialog");

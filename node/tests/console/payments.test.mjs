@@ -15,12 +15,28 @@ test("payments", async (t) => {
   const node = await Node.start({ config: '[notifications]\nallow_private = ["127.0.0.1"]' });
   t.after(() => node.stop());
   const [stripe, smtp] = [await Stripe.start(t), await smtpServer(t)];
-  await node.call("PUT", "/v1/mail-server?organiser=Opera", { host: "127.0.0.1", port: smtp.port, security: "none", username: "opera", password: PASSWORD, sender: "tickets@opera.example" });
-  const about = new URLSearchParams({ name: "Aida", venue: "Große Bühne", organiser: "Opera", starts_at: "2099-02-01T19:30:00+01:00" });
+  await node.call("PUT", "/v1/mail-server?organiser=Opera", {
+    host: "127.0.0.1",
+    port: smtp.port,
+    security: "none",
+    username: "opera",
+    password: PASSWORD,
+    sender: "tickets@opera.example",
+  });
+  const about = new URLSearchParams({
+    name: "Aida",
+    venue: "Große Bühne",
+    organiser: "Opera",
+    starts_at: "2099-02-01T19:30:00+01:00",
+  });
   const { event_id: id } = await node.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
   const [api, hash] = [`/v1/events/${id}`, `#/events/${id}`];
   const { categories } = await node.call("GET", `${api}/terms`);
-  await node.call("PUT", `${api}/prices`, `currency = "EUR"\ntype = { id = "Adult" }\n[prices]\n${categories.map((name) => `"${name}" = 40`).join("\n")}`);
+  await node.call(
+    "PUT",
+    `${api}/prices`,
+    `currency = "EUR"\ntype = { id = "Adult" }\n[prices]\n${categories.map((name) => `"${name}" = 40`).join("\n")}`,
+  );
   await node.call("PUT", `${api}/listing`, { kind: "opera", city: "Berlin", zone: "Europe/Berlin" });
   await node.call("POST", `${api}/open`);
   const office = await tab(t, { node, key: await node.organiser("Opera") });
@@ -45,8 +61,12 @@ test("payments", async (t) => {
   /** Opens an email on another device, and follows its link. */
   async function followEmail(t, name, subject, ...words) {
     const isMeant = (one) => one.to === `${name}@example.org` && one.subject.startsWith(subject);
-    const email = await until(`the email "${subject}"`, async () => (await node.call("GET", `${api}/emails`)).emails.find(isMeant));
-    await until("it is delivered", () => smtp.messages.some((message) => message.includes(email.to) && message.includes(`Subject: ${subject}`)));
+    const email = await until(`the email "${subject}"`, async () =>
+      (await node.call("GET", `${api}/emails`)).emails.find(isMeant),
+    );
+    await until("it is delivered", () =>
+      smtp.messages.some((message) => message.includes(email.to) && message.includes(`Subject: ${subject}`)),
+    );
     for (const word of words) assert.ok(email.text.includes(word), email.text);
     const page = await device(t);
     await page.setContent(await (await node.fetch("GET", `${api}/emails/${email.sequence}`)).text());
@@ -57,14 +77,23 @@ test("payments", async (t) => {
 
   const hasTickets = (page) => page.locator(".ticket .qr").nth(1).waitFor();
   const seats = (page) => page.locator("p:has(+ .totals)").innerText();
-  const listed = (text) => until(`the console shows "${text}"`, async () => (await go(office, `${hash}/payments`), office.locator("main").getByText(text).count()));
+  const listed = (text) =>
+    until(
+      `the console shows "${text}"`,
+      async () => (await go(office, `${hash}/payments`), office.locator("main").getByText(text).count()),
+    );
 
   async function upload(...rows) {
     const today = new Date().toLocaleDateString("de-DE", { dateStyle: "medium" });
-    const csv = ["Buchungstag;Verwendungszweck;Betrag;Währung", ...rows.map(([text, amount]) => `${today};${text};${amount};EUR`)].join("\r\n");
+    const csv = [
+      "Buchungstag;Verwendungszweck;Betrag;Währung",
+      ...rows.map(([text, amount]) => `${today};${text};${amount};EUR`),
+    ].join("\r\n");
     await go(office, `${hash}/payments`);
     await press(office, "Upload statement");
-    await dialog.getByLabel("Bank statement").setInputFiles({ name: "statement.csv", mimeType: "text/csv", buffer: Buffer.from(csv, "latin1") });
+    await dialog
+      .getByLabel("Bank statement")
+      .setInputFiles({ name: "statement.csv", mimeType: "text/csv", buffer: Buffer.from(csv, "latin1") });
     await press(dialog, "Upload statement");
     await office.getByText("Payments in the statement").waitFor();
     return dialog.locator("summary").allInnerTexts();
@@ -73,13 +102,21 @@ test("payments", async (t) => {
   await t.test("an organiser connects an account and sets the payment methods", async () => {
     await go(office, "#/payment-accounts");
     await press(office, "Connect an account");
-    for (const [name, value] of Object.entries({ api: stripe.url, secret_key: SECRET_KEY, webhook_secret: WEBHOOK_SECRET })) await dialog.locator(`[name=${name}]`).fill(value);
+    for (const [name, value] of Object.entries({
+      api: stripe.url,
+      secret_key: SECRET_KEY,
+      webhook_secret: WEBHOOK_SECRET,
+    }))
+      await dialog.locator(`[name=${name}]`).fill(value);
     await press(dialog, "Save");
     const account = office.locator("[data-account]");
     stripe.webhookUrl = await account.locator("code.secret").innerText();
     await press(account, "Test");
     await account.getByText("The connection works").waitFor();
-    assert.doesNotMatch(await office.content() + JSON.stringify(await node.call("GET", "/v1/payment-accounts")), /mockMock/);
+    assert.doesNotMatch(
+      (await office.content()) + JSON.stringify(await node.call("GET", "/v1/payment-accounts")),
+      /mockMock/,
+    );
 
     await go(office, `${hash}/prices?tab=payments`);
     await control(office, "Statement descriptor").fill("OPERA");
@@ -99,14 +136,19 @@ test("payments", async (t) => {
     await press(page, "Card");
     await hasTickets(page);
     const [{ form }] = stripe.all("checkout.session");
-    assert.deepEqual([form.locale, form.customer_email, form["payment_intent_data[statement_descriptor_suffix]"]], ["zh", "fang@example.org", "OPERA"]);
+    assert.deepEqual(
+      [form.locale, form.customer_email, form["payment_intent_data[statement_descriptor_suffix]"]],
+      ["zh", "fang@example.org", "OPERA"],
+    );
     assert.match(form["line_items[0][price_data][product_data][name]"], /Aida/);
     assert.equal(stripe.all("charge")[0].amount_captured, 8000);
   });
 
   await t.test("a refused refund shows its reason, and staff record a part and retry the rest", async () => {
     stripe.refusals.set("/v1/refunds", "This charge cannot be refunded.");
-    const { orders: [{ order_id }] } = await node.call("GET", `/v1/orders?event=${id}`);
+    const {
+      orders: [{ order_id }],
+    } = await node.call("GET", `/v1/orders?event=${id}`);
     await node.call("POST", `${api}/orders/${order_id}/cancel`);
     await listed("This charge cannot be refunded.");
     await office.getByText("Request ID: req_mock").waitFor();
@@ -119,7 +161,10 @@ test("payments", async (t) => {
     stripe.refusals.clear();
     await press(office, "Retry refund");
     await listed("There are no unmatched payments");
-    assert.deepEqual(stripe.all("refund").map(({ amount }) => amount), [5000]);
+    assert.deepEqual(
+      stripe.all("refund").map(({ amount }) => amount),
+      [5000],
+    );
     await go(office, `${hash}/orders/${order_id}`);
     await office.getByText("Refunded from your own funds · €30.00").waitFor();
     await picture(office, "payments-order");
@@ -134,15 +179,24 @@ test("payments", async (t) => {
     const chosen = await seats(page);
     await pay(page, "ada", "Bank transfer");
     const reference = await page.innerText("#reference");
-    assert.deepEqual([await page.innerText("#iban"), await page.innerText("#holder"), await seats(page)], [IBAN, "Große Bühne <gGmbH>", chosen]);
+    assert.deepEqual(
+      [await page.innerText("#iban"), await page.innerText("#holder"), await seats(page)],
+      [IBAN, "Große Bühne <gGmbH>", chosen],
+    );
     await page.locator("summary", { hasText: "QR code" }).click();
     await inspect(page, "payments-transfer");
     const later = await followEmail(t, "ada", "Please pay by bank transfer", IBAN, reference, "80.00 EUR");
     assert.equal(await later.innerText("#reference"), reference);
     await listed("The account has no business name.");
     await inspect(office, "payments-awaited");
-    for (const [buyer, count] of [["ada", 1], ["nobody", 0]]) {
-      assert.equal((await node.call("GET", `${api}/bank-transfers?search=${buyer}@example.org`)).transfers.length, count);
+    for (const [buyer, count] of [
+      ["ada", 1],
+      ["nobody", 0],
+    ]) {
+      assert.equal(
+        (await node.call("GET", `${api}/bank-transfers?search=${buyer}@example.org`)).transfers.length,
+        count,
+      );
     }
 
     const first = [`Karten ${reference.toLowerCase()}`, "50,00"];
@@ -179,7 +233,10 @@ test("payments", async (t) => {
     await press(dialog, "Close");
     await listed("To be paid back");
     await picture(office, "payments-pay-back");
-    for (const [action, done] of [["Record refund", "There are no unmatched payments"], ["Record payment", "Awaiting payment: 0"]]) {
+    for (const [action, done] of [
+      ["Record refund", "There are no unmatched payments"],
+      ["Record payment", "Awaiting payment: 0"],
+    ]) {
       await press(office, action);
       await press(dialog, action);
       await office.getByText(done).waitFor();
@@ -209,7 +266,11 @@ test("payments", async (t) => {
   });
 
   await t.test("an unpaid transfer gets a reminder, and a notice when it ends", async (t) => {
-    await node.call("PUT", `${api}/policy`, `[bank_transfer]\naccount_holder = "Opera"\niban = "${IBAN}"\npay_within = "3601 seconds"\nremind_before = "1 hour"`);
+    await node.call(
+      "PUT",
+      `${api}/policy`,
+      `[bank_transfer]\naccount_holder = "Opera"\niban = "${IBAN}"\npay_within = "3601 seconds"\nremind_before = "1 hour"`,
+    );
     const page = await order(await device(t), "dan", "Bank transfer");
     await followEmail(t, "dan", "Payment reminder", await page.innerText("#reference"));
     await go(office, `${hash}/payments`);

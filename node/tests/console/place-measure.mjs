@@ -1,6 +1,6 @@
 // Measures the visitor's page in headless Chromium, on made-up evidence of 100,000 and of 1,000,000 visitors.
 //
-//   NODE_PATH=TOOLS/browser/node_modules node node/tests/console/place-measure.mjs
+//   node node/tests/console/place-measure.mjs
 
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
@@ -21,7 +21,15 @@ async function makeUp(count) {
     return { visitor, lane: 0, place, released_as: place < count / 10 ? place : null };
   });
   const lobby = { lobby_root: list.root(), lobby_len: count, lane_lens: [count] };
-  return JSON.stringify({ event_id: 1, commitment: commitmentOf(seed), ...lobby, seed, beacon: null, removals: [], visitors });
+  return JSON.stringify({
+    event_id: 1,
+    commitment: commitmentOf(seed),
+    ...lobby,
+    seed,
+    beacon: null,
+    removals: [],
+    visitors,
+  });
 }
 
 let file;
@@ -35,7 +43,10 @@ const address = `http://127.0.0.1:${server.address().port}/`;
 
 const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
 const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await createRequire(import.meta.url)("playwright-core").chromium.launch({ executablePath, args });
+const browser = await createRequire(new URL("../../interfaces/", import.meta.url))("playwright-core").chromium.launch({
+  executablePath,
+  args,
+});
 const page = await browser.newPage();
 const { publicKey, privateKey } = generateKeyPairSync("ed25519");
 const digits = publicKey.export({ type: "spki", format: "der" }).subarray(-32).toString("hex");
@@ -44,7 +55,9 @@ for (const count of [100_000, 1_000_000]) {
   await page.goto(address);
   const content = await page.evaluate(makeUp, count);
   const signature = sign(null, Buffer.from(content), privateKey).toString("hex");
-  file = Buffer.from(`{"content":${content},"key_id":"${digits.slice(0, 16)}","public_key":"${digits}","signature":"${signature}"}`);
+  file = Buffer.from(
+    `{"content":${content},"key_id":"${digits.slice(0, 16)}","public_key":"${digits}","signature":"${signature}"}`,
+  );
   const link = `${address}#evidence=night.json&number=0&visitor=${"1".padStart(32, "0")}&commitment=${/[0-9a-f]{64}/.exec(content)}`;
   const times = [];
   for (let round = 0; round < 3; round++) {

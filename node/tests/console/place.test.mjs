@@ -16,7 +16,8 @@ const [EARLY, LATE, REMOVED] = [700, 5, 13];
 const key = (number) => Buffer.from(`fan ${number}`);
 
 const varint = (number) => (number < 128 ? [number] : [128 + (number % 128), ...varint(Math.floor(number / 128))]);
-const field = (tag, value) => (Buffer.isBuffer(value) ? [(tag << 3) | 2, value.length, ...value] : [tag << 3, ...varint(value)]);
+const field = (tag, value) =>
+  Buffer.isBuffer(value) ? [(tag << 3) | 2, value.length, ...value] : [tag << 3, ...varint(value)];
 
 /** Returns a protobuf message's fields by number. */
 function fields(bytes) {
@@ -34,7 +35,10 @@ function fields(bytes) {
 async function shop(apiKey, rpc, ...request) {
   const connection = connect(rig.node.partners);
   const stream = connection.request({
-    ":method": "POST", ":path": `/onsale.channel.v1.AdmissionService/${rpc}`, "content-type": "application/grpc", authorization: `Bearer ${apiKey}`,
+    ":method": "POST",
+    ":path": `/onsale.channel.v1.AdmissionService/${rpc}`,
+    "content-type": "application/grpc",
+    authorization: `Bearer ${apiKey}`,
   });
   const message = Buffer.from([0, 0, 0, 0, 0, ...request.flat(2)]);
   message.writeUInt32BE(message.length - 5, 1);
@@ -53,17 +57,36 @@ async function night() {
   const { partner_id: partner } = await node.call("POST", "/v1/partners", { name: "Fan shop" });
   const { key: apiKey } = await node.call("POST", "/v1/keys", { partner_id: partner });
   const lanes = [{ class: 1, weight: 1 }, { weight: 1 }];
-  await node.call("POST", queue, { lobby_at: "2020-01-01", opens_at: "2099-01-01", beacon: true, at_the_desk: 20, lanes });
+  await node.call("POST", queue, {
+    lobby_at: "2020-01-01",
+    opens_at: "2099-01-01",
+    beacon: true,
+    at_the_desk: 20,
+    lanes,
+  });
   const come = (first, count, priority) =>
-    shop(apiKey, "JoinMany", field(1, id), each(count, (at) => field(2, key(first + at))), field(3, priority), each(count, (at) => field(5, 1 + (at % 3))));
+    shop(
+      apiKey,
+      "JoinMany",
+      field(1, id),
+      each(count, (at) => field(2, key(first + at))),
+      field(3, priority),
+      each(count, (at) => field(5, 1 + (at % 3))),
+    );
   const evidence = async () => (await node.fetch("GET", `${queue}/evidence`)).text();
   await come(0, 40, 1);
   await come(40, EARLY - 40, 0);
   const commitment = (await shop(apiKey, "Proof", field(1, id), field(2, key(0))))[6].toString("hex");
   const early = await evidence();
   await node.call("POST", `${queue}/removals`, { visitor: key(REMOVED).toString(), reason: 4 });
-  await node.call("PUT", `${queue}/times`, { lobby_at: "2020-01-01", opens_at: new Date(Date.now() + 2000).toISOString() });
-  await until("the beacon is taken", async () => (await node.fetch("PUT", `${queue}/beacon`, { beacon: randomBytes(32).toString("hex") })).ok);
+  await node.call("PUT", `${queue}/times`, {
+    lobby_at: "2020-01-01",
+    opens_at: new Date(Date.now() + 2000).toISOString(),
+  });
+  await until(
+    "the beacon is taken",
+    async () => (await node.fetch("PUT", `${queue}/beacon`, { beacon: randomBytes(32).toString("hex") })).ok,
+  );
   await come(EARLY, LATE, 0);
   const file = await until("some are let in", async () => {
     const file = await evidence();
@@ -72,7 +95,12 @@ async function night() {
   const told = async (number) => {
     const { 2: own = 0, 4: place } = fields((await shop(apiKey, "Status", field(1, id), field(2, key(number))))[1]);
     // Only a visitor who waits is told a place.
-    return { number: own, visitor: key(number).toString("hex"), commitment, place: place ?? JSON.parse(file).content.visitors[number].place };
+    return {
+      number: own,
+      visitor: key(number).toString("hex"),
+      commitment,
+      place: place ?? JSON.parse(file).content.visitors[number].place,
+    };
   };
   return { early, file, told };
 }
@@ -87,7 +115,10 @@ async function phone(t, options = {}) {
   await page.route("**/place/*", (route) => {
     const name = new URL(route.request().url()).pathname.split("/").pop() || "index.html";
     if (name === "night.json") return route.fulfill(published ? { body: published } : { status: 404 });
-    return route.fulfill({ body: read(`node/interfaces/assets/place/${name}`), contentType: name.endsWith(".js") ? "text/javascript" : "text/html" });
+    return route.fulfill({
+      body: read(`node/interfaces/assets/place/${name}`),
+      contentType: name.endsWith(".js") ? "text/javascript" : "text/html",
+    });
   });
   const open = async (link, file) => {
     published = file;
@@ -121,7 +152,12 @@ function programAccepts(file) {
 
 test("the page proves the place that the shop was told, in each lane and for latecomers", async (t) => {
   const [{ early, file, told }, { page, open }] = [await theRoom(), await phone(t)];
-  for (const [number, count, more] of [[0, 40, /one of 40 who/], [REMOVED, 40, /under rule 4/], [EARLY + 2, 665, /behind the 660/], [444, 665, /lane 2 of 2/]]) {
+  for (const [number, count, more] of [
+    [0, 40, /one of 40 who/],
+    [REMOVED, 40, /under rule 4/],
+    [EARLY + 2, 665, /behind the 660/],
+    [444, 665, /lane 2 of 2/],
+  ]) {
     const link = await told(number);
     const text = await open(link, file);
     assert.match(text, new RegExp(`^yes: [^]*Position ${link.place + 1} of ${count}\\n[^]*is signed by key`));
@@ -133,14 +169,23 @@ test("the page proves the place that the shop was told, in each lane and for lat
   await picture(page, "place-proven");
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
   await page.evaluate(require("axe-core").source);
-  assert.deepEqual(await page.evaluate(async () => (await window.axe.run({ preload: false })).violations.map(({ id }) => id)), []);
+  assert.deepEqual(
+    await page.evaluate(async () => (await window.axe.run({ preload: false })).violations.map(({ id }) => id)),
+    [],
+  );
 });
 
 test("each forgery is named, and the program agrees", async (t) => {
   const [{ file, told }, { page, open }] = [await theRoom(), await phone(t)];
   const link = await told(444);
   const last = ({ visitors }) => visitors.at(-1);
-  assert.match(await open(link, forged(file, () => {})), /^yes/);
+  assert.match(
+    await open(
+      link,
+      forged(file, () => {}),
+    ),
+    /^yes/,
+  );
   assert.ok(programAccepts(forged(file, () => {})));
   for (const [change, named] of [
     [(content) => (content.seed = "00".repeat(32)), /did not use the random seed/],
@@ -170,13 +215,27 @@ test("what proves nothing accuses nobody, and a saved file does as well", async 
   const link = await told(3);
   assert.match(await open(link, early), /^open: [^]*has not taken place yet/);
   assert.match(await open(link, file.slice(0, -9)), /^open: [^]*incomplete/);
-  assert.match(await open(link, forged(file, (content) => (content.visitors[3] = null))), /^open: [^]*not a valid evidence file/);
+  assert.match(
+    await open(
+      link,
+      forged(file, (content) => (content.visitors[3] = null)),
+    ),
+    /^open: [^]*not a valid evidence file/,
+  );
   assert.match(await open({ ...link, commitment: "abc" }, file), /^open: [^]*“commitment” is missing/);
-  assert.match(await open({ ...link, evidence: "night.json?<b>" }, undefined), /^open: [^]*cannot be loaded from night.json\?<b>/);
-  await page.locator("#file").setInputFiles({ name: "night.json", mimeType: "application/json", buffer: Buffer.from(`\ufeff${file}\r\n`) });
+  assert.match(
+    await open({ ...link, evidence: "night.json?<b>" }, undefined),
+    /^open: [^]*cannot be loaded from night.json\?<b>/,
+  );
+  await page
+    .locator("#file")
+    .setInputFiles({ name: "night.json", mimeType: "application/json", buffer: Buffer.from(`\ufeff${file}\r\n`) });
   await page.waitForSelector("#verdict.yes");
   const chinese = await phone(t, { locale: "zh-CN", colorScheme: "dark" });
-  assert.match(await chinese.open({ ...link, commitment: link.commitment.toUpperCase() }, file), new RegExp(`^yes: [^]*第 ${link.place + 1} 位`));
+  assert.match(
+    await chinese.open({ ...link, commitment: link.commitment.toUpperCase() }, file),
+    new RegExp(`^yes: [^]*第 ${link.place + 1} 位`),
+  );
   await picture(chinese.page, "place-zh");
 });
 
@@ -188,5 +247,8 @@ test("the page's SHA-256 is Node's for each length that it takes", async (t) => 
     const { sha256 } = await import("./hashes.js");
     return inputs.map((input) => [...sha256(input)]);
   }, inputs);
-  assert.deepEqual(hashes, inputs.map((input) => [...createHash("sha256").update(Buffer.from(input)).digest()]));
+  assert.deepEqual(
+    hashes,
+    inputs.map((input) => [...createHash("sha256").update(Buffer.from(input)).digest()]),
+  );
 });

@@ -13,7 +13,12 @@ test("a failing mail server is shown to the operator on every page, and not to a
   await page.getByText("Nobody is emailed about problems").waitFor();
 
   const [host, port] = (await freeAddresses(1))[0].split(":");
-  await node.call("PUT", "/v1/mail-server", { host, port: Number(port), security: "none", sender: "box@opera.example" });
+  await node.call("PUT", "/v1/mail-server", {
+    host,
+    port: Number(port),
+    security: "none",
+    sender: "box@opera.example",
+  });
   await node.sell(await node.theatre("Aida"), 1, { email: "zoe@example.org" });
   await go(page, "#/events");
   const banner = page.getByRole("link", { name: "Emails are not being sent" });
@@ -33,7 +38,9 @@ test("a failing mail server is shown to the operator on every page, and not to a
 test("a clock is confirmed with the browser's time, not with its own", async (t) => {
   const page = await tab(t);
   const problems = [{ kind: "clock_provisional", urgent: true, nodes: [1], title: "Time", cause: "", remedy: "" }];
-  await page.route("**/v1/problems?*", (route) => route.fulfill({ json: { problems, emails: { state: "off", recipients: [] } } }));
+  await page.route("**/v1/problems?*", (route) =>
+    route.fulfill({ json: { problems, emails: { state: "off", recipients: [] } } }),
+  );
   await page.clock.setFixedTime("2020-01-01T00:00:00Z");
   await go(page, "#/");
   await press(page, "Check the time of node 1");

@@ -7,7 +7,8 @@ import { go, inspect, press, rig, tab } from "./browser.mjs";
 import { until } from "./node.mjs";
 import { smtpServer } from "./smtp.mjs";
 
-const PRICES = 'currency = "EUR"\ntype = { id = "adult" }\nprices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }';
+const PRICES =
+  'currency = "EUR"\ntype = { id = "adult" }\nprices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }';
 const HALF = '[returns]\nrefund_tiers = [{ before = "1 h", percent = 50 }]\n';
 
 async function show(name, days, policy = `${HALF}exchange = { before = "1 h", fee = 2 }`) {
@@ -23,7 +24,8 @@ async function clerk(t, options) {
   return tab(t, { key, ...options });
 }
 
-const openOrder = async (page, id, count) => go(page, `#/events/${id}/orders/${(await rig.node.sell(id, count, { name: "Ada Example" })).order_id}`);
+const openOrder = async (page, id, count) =>
+  go(page, `#/events/${id}/orders/${(await rig.node.sell(id, count, { name: "Ada Example" })).order_id}`);
 const seats = async (id) => (await rig.node.call("GET", `/v1/events/${id}`)).seats;
 
 test("a clerk voids a sale, and refunds one ticket of three by the policy", async (t) => {
@@ -57,7 +59,11 @@ test("a manager overrides the policy with a reason", async (t) => {
   await dialog.getByRole("button", { name: "Refund 1 ticket · €80.00" }).waitFor();
   await inspect(page, "refund-tickets");
   await press(dialog, "Refund 1 ticket · €80.00");
-  await page.locator(".timeline li", { hasText: "Reason: Blocked <view>" }).filter({ hasText: "Seat" }).locator("time").waitFor();
+  await page
+    .locator(".timeline li", { hasText: "Reason: Blocked <view>" })
+    .filter({ hasText: "Seat" })
+    .locator("time")
+    .waitFor();
 
   await press(page, "Exchange");
   await dialog.getByRole("combobox").filter({ hasText: "Any price band" }).selectOption({ label: "Balcony" });
@@ -74,7 +80,9 @@ test("an exchange for another date happens once although its answer is lost", as
   const dialog = page.getByRole("dialog");
   const sunday = await show("Norma", 32);
   await rig.node.call("POST", `/v1/events/${sunday}/cancel`, { name: "Norma" });
-  await until("Sunday is listed as cancelled", async () => (await rig.node.call("GET", "/v1/catalogue?q=Norma")).events.some(({ phase }) => phase === "cancelled"));
+  await until("Sunday is listed as cancelled", async () =>
+    (await rig.node.call("GET", "/v1/catalogue?q=Norma")).events.some(({ phase }) => phase === "cancelled"),
+  );
   await openOrder(page, friday, 2);
   await press(page, "Exchange");
   await dialog.getByText("Select 2 more seats.").waitFor();
@@ -98,7 +106,11 @@ test("an exchange for another date happens once although its answer is lost", as
 });
 
 test("a refusal is explained in Chinese, and an abandoned exchange releases its seats", async (t) => {
-  const [page, friday, saturday] = [await clerk(t, { locale: "zh-CN" }), await show("Aida", 30, HALF), await show("Aida", 31)];
+  const [page, friday, saturday] = [
+    await clerk(t, { locale: "zh-CN" }),
+    await show("Aida", 30, HALF),
+    await show("Aida", 31),
+  ];
   const dialog = page.getByRole("dialog");
   await openOrder(page, friday, 1);
   await press(page, "换票");
@@ -113,7 +125,10 @@ test("a refusal is explained in Chinese, and an abandoned exchange releases its 
 
 async function openImported(page, id, query, file) {
   await rig.node.call("POST", `/v1/events/${id}/imports?${query}`, file);
-  const { order_id } = await until("the order is listed", async () => (await rig.node.call("GET", `/v1/orders?event=${id}`)).orders[0]);
+  const { order_id } = await until(
+    "the order is listed",
+    async () => (await rig.node.call("GET", `/v1/orders?event=${id}`)).orders[0],
+  );
   await go(page, `#/events/${id}/orders/${order_id}`);
 }
 
@@ -136,7 +151,10 @@ test("an imported guest moves to another date for free", async (t) => {
 });
 
 test("one date of an imported season ticket moves only with an override", async (t) => {
-  const [page, dates] = [await tab(t, { key: await rig.node.organiser("Opera") }), [await show("Ring", 30), await show("Ring", 31), await show("Ring", 32)]];
+  const [page, dates] = [
+    await tab(t, { key: await rig.node.organiser("Opera") }),
+    [await show("Ring", 30), await show("Ring", 31), await show("Ring", 32)],
+  ];
   for (const id of dates.slice(0, 2)) await rig.node.call("PATCH", `/v1/events/${id}`, { season: "Ring" });
   await openImported(page, dates[0], "kind=season-tickets", "Order,Section,Row,Seat,Price\nS1,Stalls,C,1,140\n");
   await chooseDate(page, dates[2]);
@@ -145,7 +163,10 @@ test("one date of an imported season ticket moves only with an override", async 
   await page.getByRole("dialog").getByLabel("Reason").fill("Away that week");
   await press(page, "Exchange 1 ticket · take €10.00");
   await page.getByText("Take €10.00 from the buyer (Cash).").waitFor();
-  assert.deepEqual((await Promise.all(dates.map(seats))).map(({ sold }) => sold), [0, 1, 1]);
+  assert.deepEqual(
+    (await Promise.all(dates.map(seats))).map(({ sold }) => sold),
+    [0, 1, 1],
+  );
 });
 
 test("a performance in another currency is refused before any amount is shown", async (t) => {
@@ -159,12 +180,23 @@ test("a performance in another currency is refused before any amount is shown", 
 
 test("the email of a date exchange says that the old tickets are void, and what was paid", async (t) => {
   const { port, messages } = await smtpServer(t);
-  await rig.node.call("PUT", "/v1/mail-server?organiser=Opera", { host: "127.0.0.1", port, security: "none", sender: "office@opera.example" });
+  await rig.node.call("PUT", "/v1/mail-server?organiser=Opera", {
+    host: "127.0.0.1",
+    port,
+    security: "none",
+    sender: "office@opera.example",
+  });
   const [old, event_id] = [await show("Lulu", 30), await show("Wozzeck", 31)];
   const { order_id } = await rig.node.sell(old, 1, { email: "ada@buyer.example" });
-  const { hold_id, price } = await rig.node.call("POST", `/v1/events/${event_id}/counter/holds`, { lines: [{ quantity: 1 }] });
-  await rig.node.call("POST", `/v1/events/${old}/orders/${order_id}/exchange`, { other_event: { event_id, hold_id, total: price.total } });
-  const email = await until("the email arrives", async () => messages.map((message) => message.replaceAll("=\r\n", "")).find((text) => text.includes("Wozzeck")));
+  const { hold_id, price } = await rig.node.call("POST", `/v1/events/${event_id}/counter/holds`, {
+    lines: [{ quantity: 1 }],
+  });
+  await rig.node.call("POST", `/v1/events/${old}/orders/${order_id}/exchange`, {
+    other_event: { event_id, hold_id, total: price.total },
+  });
+  const email = await until("the email arrives", async () =>
+    messages.map((message) => message.replaceAll("=\r\n", "")).find((text) => text.includes("Wozzeck")),
+  );
   assert.match(email, /gave back are no longer valid/);
   assert.match(email, /including any fee: 2\.00 EUR/);
 });

@@ -24,16 +24,42 @@ const CHECKS = "not_a_server_error,status_code_conformance,content_type_conforma
 const node = await Node.start();
 const event = await node.theatre("Aida");
 const { order_id } = await node.sell(event, 2, { name: "Ada" });
-writeFileSync(join(node.folder, "schemathesis.toml"), `[parameters]\n"path.event_id" = ${event}\n"path.order_id" = "${order_id}"\n`);
+writeFileSync(
+  join(node.folder, "schemathesis.toml"),
+  `[parameters]\n"path.event_id" = ${event}\n"path.order_id" = "${order_id}"\n`,
+);
 const options = [
-  "--checks", CHECKS, "--exclude-name-regex", `^(${LEFT_OUT.join("|")})$`, "--phases", "fuzzing", "--warnings", "off",
-  "--max-examples", process.env.EXAMPLES ?? "12", "--seed", "1",
+  "--checks",
+  CHECKS,
+  "--exclude-name-regex",
+  `^(${LEFT_OUT.join("|")})$`,
+  "--phases",
+  "fuzzing",
+  "--warnings",
+  "off",
+  "--max-examples",
+  process.env.EXAMPLES ?? "12",
+  "--seed",
+  "1",
   // As long as the node allows a call: an erasure waits for a move that an earlier call has begun.
-  "--request-timeout", "30",
+  "--request-timeout",
+  "30",
 ];
-const run = spawn("python3", ["-m", "schemathesis.cli", "run", `${node.url}/v1/openapi.json`, "--header", `authorization: Bearer ${node.key}`, ...options], {
-  cwd: node.folder,
-  stdio: "inherit",
-});
+const run = spawn(
+  "python3",
+  [
+    "-m",
+    "schemathesis.cli",
+    "run",
+    `${node.url}/v1/openapi.json`,
+    "--header",
+    `authorization: Bearer ${node.key}`,
+    ...options,
+  ],
+  {
+    cwd: node.folder,
+    stdio: "inherit",
+  },
+);
 [process.exitCode] = await once(run, "close");
 await node.stop();

@@ -24,23 +24,36 @@ test("500 visitors wait in the room of a copy, and buy", async (t) => {
   await press(page, "Set admission rate");
   await page.getByLabel("Maximum visitors per minute").fill("120");
   await press(page.getByRole("dialog"), "Set admission rate");
-  await until("the pace is set", async () => (await rig.node.call("GET", `/v1/events/${idOf(page)}/queue`)).per_minute === 120);
+  await until(
+    "the pace is set",
+    async () => (await rig.node.call("GET", `/v1/events/${idOf(page)}/queue`)).per_minute === 120,
+  );
   await press(page, "Pause admission");
   await page.getByText("Admission paused").waitFor();
   await picture(page, "rehearsal-queue");
   assert.equal((await summary(id)).orders, 0);
   const funnel = (await rig.node.call("GET", `/v1/events/${idOf(page)}/reports/funnel`)).rows.map(([, count]) => count);
-  assert.deepEqual(funnel, funnel.toSorted((a, b) => b - a));
+  assert.deepEqual(
+    funnel,
+    funnel.toSorted((a, b) => b - a),
+  );
   assert.equal(funnel.length, 6);
 });
 
 test("a clerk sells, finds and refunds by keyboard alone", async (t) => {
   const [page, id] = [await tab(t), await rig.node.theatre("Tosca")];
   const { keyboard } = page;
-  const tabTo = (pattern) => until(`focus on ${pattern}`, async () => {
-    await keyboard.press("Tab");
-    return pattern.test(await page.evaluate(() => document.activeElement.ariaLabel ?? (document.activeElement.labels?.[0] ?? document.activeElement).textContent));
-  });
+  const tabTo = (pattern) =>
+    until(`focus on ${pattern}`, async () => {
+      await keyboard.press("Tab");
+      return pattern.test(
+        await page.evaluate(
+          () =>
+            document.activeElement.ariaLabel ??
+            (document.activeElement.labels?.[0] ?? document.activeElement).textContent,
+        ),
+      );
+    });
   await go(page, `#/events/${id}`);
   await keyboard.type("gs");
   await page.getByText("Best seats").waitFor();
@@ -77,7 +90,10 @@ test("refunding many takes the orders that were counted, and no others", async (
   await press(page, "Refund 2 orders, €156.00");
   await page.getByRole("dialog").waitFor({ state: "detached" });
   const { rows } = await rig.node.call("GET", `/v1/reports/orders?event=${id}&state=paid`);
-  assert.deepEqual(rows.map((row) => row[2]), ["School C", "Somebody"]);
+  assert.deepEqual(
+    rows.map((row) => row[2]),
+    ["School C", "Somebody"],
+  );
 });
 
 test("a double click, a lost answer and a reload each make one order", async (t) => {
@@ -93,7 +109,11 @@ test("a double click, a lost answer and a reload each make one order", async (t)
   await page.getByText("Result not confirmed").waitFor();
   await picture(page, "unknown-outcome");
   // A node that has just come back has no leader yet, which says nothing of the first try.
-  await page.route("**/counter/orders", (route) => route.fulfill({ status: 503, json: { status: 503, reason: "NO_LEADER", retry: "later" } }), { times: 1 });
+  await page.route(
+    "**/counter/orders",
+    (route) => route.fulfill({ status: 503, json: { status: 503, reason: "NO_LEADER", retry: "later" } }),
+    { times: 1 },
+  );
   await Promise.all([page.waitForResponse("**/counter/orders"), press(page, "Retry")]);
   await page.waitForSelector("form[aria-busy]", { state: "detached" });
   await press(page, "Retry");
@@ -108,7 +128,10 @@ test("a double click, a lost answer and a reload each make one order", async (t)
   await page.getByText("Sold: order 3").waitFor();
 
   await go(page, `#/events/${id}/sell?best=4`);
-  await page.getByLabel(/^Ticket type/).last().selectOption("child");
+  await page
+    .getByLabel(/^Ticket type/)
+    .last()
+    .selectOption("child");
   await page.getByText("€39.00").waitFor();
   await page.getByText("Email and promo code").click();
   await page.getByLabel("Promo code", { exact: true }).fill("x".repeat(60));
@@ -167,8 +190,16 @@ test("an organiser blocks seats, publishes texts, and copies the event with all 
   await press(page.getByRole("dialog"), "Copy event");
   await page.getByText("Not published", { exact: true }).waitFor();
   const ids = [id, idOf(page)];
-  const both = (tail) => Promise.all(ids.map(async (one) => ({ ...(await rig.node.call("GET", `/v1/events/${one}${tail}`)), event_id: 0, draft: false })));
-  for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"]) assert.deepEqual(...(await both(tail)), tail);
+  const both = (tail) =>
+    Promise.all(
+      ids.map(async (one) => ({
+        ...(await rig.node.call("GET", `/v1/events/${one}${tail}`)),
+        event_id: 0,
+        draft: false,
+      })),
+    );
+  for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"])
+    assert.deepEqual(...(await both(tail)), tail);
   await go(page, "#/events?q=诺尔");
   await page.getByText("2 events").waitFor();
 });
@@ -177,7 +208,10 @@ test("hold time is edited in minutes, and saving keeps odd seconds", async (t) =
   const [page, id] = [await tab(t), await rig.node.theatre("Fidelio")];
   await rig.node.call("PUT", `/v1/events/${id}/rules`, { ...(await summary(id)).rules, hold_ttl_s: 100 });
   const hold = page.getByLabel("Hold time (minutes)");
-  for (const [minutes, seconds] of [["1.67", 100], ["7.5", 450]]) {
+  for (const [minutes, seconds] of [
+    ["1.67", 100],
+    ["7.5", 450],
+  ]) {
     await go(page, `#/events/${id}/details`);
     assert.equal(await hold.inputValue(), "1.67");
     await hold.fill(minutes);
@@ -201,9 +235,18 @@ test("the page greys while its node is dead, and is right again afterwards", asy
   assert.match(await page.locator(".map").evaluate((map) => getComputedStyle(map).filter), /grayscale/);
   await picture(page, "stale");
   rig.node.run();
-  await until("the node is back", () => fetch(`${rig.node.url}/readyz`).then(({ ok }) => ok, () => false));
+  await until("the node is back", () =>
+    fetch(`${rig.node.url}/readyz`).then(
+      ({ ok }) => ok,
+      () => false,
+    ),
+  );
   await rig.node.sell(id, 2);
-  const onMap = async () => (await page.locator(".map td[data-label=Sold]").allInnerTexts()).reduce((sum, text) => sum + Number(text), 0);
-  await until("figures and map are those of the API", async () => (await figure(page, "Sold")) === "5" && (await onMap()) === 5);
+  const onMap = async () =>
+    (await page.locator(".map td[data-label=Sold]").allInnerTexts()).reduce((sum, text) => sum + Number(text), 0);
+  await until(
+    "figures and map are those of the API",
+    async () => (await figure(page, "Sold")) === "5" && (await onMap()) === 5,
+  );
   assert.equal(await page.locator("body.stale").count(), 0);
 });

@@ -13,12 +13,29 @@ const item = (page, name, state) => page.locator(`[data-item=${name}].${state}`)
 const PICTURE = fileURLToPath(new URL("../../../docs/ticket.png", import.meta.url));
 
 test("a repetition rule has matinees, exceptions, intervals and a limit", async () => {
-  const { expand, DATES_MAX } = await import(`data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/setup/repetition.js"))}`);
+  const { expand, DATES_MAX } = await import(
+    `data:text/javascript,${encodeURIComponent(read("node/interfaces/http/console/setup/repetition.js"))}`
+  );
   // 31 January 2031 is a Friday.
-  const rule = { start: "2031-01-31T19:30", every: "week", interval: 1, weekdays: [4, 5], matinee: "", matineeDays: [], count: 4, until: "", except: [] };
+  const rule = {
+    start: "2031-01-31T19:30",
+    every: "week",
+    interval: 1,
+    weekdays: [4, 5],
+    matinee: "",
+    matineeDays: [],
+    count: 4,
+    until: "",
+    except: [],
+  };
   const starts = (changes) => expand({ ...rule, ...changes }).map((start) => start.slice(5, 13));
   assert.deepEqual(starts({ matinee: "14:30", matineeDays: [5, 6] }), ["01-31T19", "02-01T14", "02-01T19", "02-02T14"]);
-  assert.deepEqual(starts({ interval: 2, except: ["2031-02-01T19:30"] }), ["01-31T19", "02-14T19", "02-15T19", "02-28T19"]);
+  assert.deepEqual(starts({ interval: 2, except: ["2031-02-01T19:30"] }), [
+    "01-31T19",
+    "02-14T19",
+    "02-15T19",
+    "02-28T19",
+  ]);
   assert.deepEqual(starts({ every: "month", until: "2031-03-31" }), ["01-31T19", "03-31T19"]);
   assert.deepEqual(starts({ weekdays: [] }), []);
   assert.equal(starts({ every: "day", count: 0 }).length, DATES_MAX + 1);
@@ -43,7 +60,11 @@ test("a standing concert is previewed, tried in test mode, and sold without its 
   assert.ok(await page.getByRole("button", { name: "Start test sales" }).isDisabled());
   const [, id] = /events\/(\d+)/.exec(page.url());
   const path = `/v1/events/${id}`;
-  await node.call("PUT", `${path}/prices`, 'currency = "EUR"\ntype = { id = "adult" }\nprices = { "General admission" = 30 }');
+  await node.call(
+    "PUT",
+    `${path}/prices`,
+    'currency = "EUR"\ntype = { id = "adult" }\nprices = { "General admission" = 30 }',
+  );
 
   await press(page, "Add a description");
   await page.getByLabel("Description in English").fill("Bring earplugs.");
@@ -51,7 +72,10 @@ test("a standing concert is previewed, tried in test mode, and sold without its 
   await inspect(page, "description");
   await press(page, "Save");
   await item(page, "description", "done");
-  const [preview] = await Promise.all([page.context().waitForEvent("page"), page.getByRole("link", { name: "Preview in the shop" }).click()]);
+  const [preview] = await Promise.all([
+    page.context().waitForEvent("page"),
+    page.getByRole("link", { name: "Preview in the shop" }).click(),
+  ]);
   await preview.getByText("Bring earplugs.").waitFor();
   await preview.waitForFunction(() => document.querySelector(".hero img").naturalWidth > 0);
   await inspect(preview, "preview");
@@ -81,7 +105,8 @@ test("an event becomes a series whose dates are changed together or singly", asy
   const id = await node.theatre("Norma", { open: false, starts: `${inDays(20)}:00Z` });
   const key = await node.organiser("Opera");
   const page = await tab(t, { key });
-  const states = (wanted) => until(wanted, async () => (await page.locator(".setup-series .dot").allInnerTexts()).join() === wanted);
+  const states = (wanted) =>
+    until(wanted, async () => (await page.locator(".setup-series .dot").allInnerTexts()).join() === wanted);
   await go(page, `#/events/${id}/checklist`);
   await press(page, "Add dates");
   await page.getByLabel("Date and time").fill(inDays(21));
@@ -102,7 +127,13 @@ test("an event becomes a series whose dates are changed together or singly", asy
   await press(page, "Delete test data and leave");
   await states("Not on sale yet,Not on sale yet,Not on sale yet");
   const { events } = await node.call("GET", `/v1/events/${id}/series`);
-  assert.deepEqual(events.slice(1).map((one) => [one.starts_at_local.slice(0, 16), one.test_mode]), [[inDays(22), false], [inDays(23), false]]);
+  assert.deepEqual(
+    events.slice(1).map((one) => [one.starts_at_local.slice(0, 16), one.test_mode]),
+    [
+      [inDays(22), false],
+      [inDays(23), false],
+    ],
+  );
 
   const chinese = await tab(t, { key, locale: "zh-CN" });
   await go(chinese, `#/series/${events[2].event_id}/checklist`);
@@ -111,7 +142,10 @@ test("an event becomes a series whose dates are changed together or singly", asy
 });
 
 test("settings keep what their form does not show, and save only a mail server that works", async (t) => {
-  const [node, smtp] = [await Node.start({ config: '[notifications]\nallow_private = ["127.0.0.1"]' }), await smtpServer(t)];
+  const [node, smtp] = [
+    await Node.start({ config: '[notifications]\nallow_private = ["127.0.0.1"]' }),
+    await smtpServer(t),
+  ];
   t.after(() => node.stop());
   const page = await tab(t, { node, key: await node.organiser("Opera") });
   const stored = (name) => node.call("GET", `/v1/${name}?organiser=Opera`);
@@ -126,14 +160,27 @@ test("settings keep what their form does not show, and save only a mail server t
   await page.locator(".brand img").waitFor();
   await inspect(page, "branding");
   const { name, color, phone, texts } = await stored("profile");
-  assert.deepEqual([name, color, phone, texts.en.terms, texts.en.message], ["City Opera", "#b3123f", "555 0100", "No dogs.", "Doors open at seven."]);
+  assert.deepEqual(
+    [name, color, phone, texts.en.terms, texts.en.message],
+    ["City Opera", "#b3123f", "555 0100", "No dogs.", "Doors open at seven."],
+  );
   await go(page, "#/settings/legal");
   await inspect(page, "legal");
 
   await go(page, "#/settings/mail");
-  const fields = { host: `127.0.0.1:${smtp.port}`, username: "box", password: "a typo", sender: "box@opera.example", to: "eve@opera.example" };
+  const fields = {
+    host: `127.0.0.1:${smtp.port}`,
+    username: "box",
+    password: "a typo",
+    sender: "box@opera.example",
+    to: "eve@opera.example",
+  };
   for (const [field, text] of Object.entries(fields)) await page.fill(`[name=${field}]`, text);
-  for (const [security, advice] of [["starttls", "does not use this encryption"], ["tls", "corrupt message"], ["none", "refused the login"]]) {
+  for (const [security, advice] of [
+    ["starttls", "does not use this encryption"],
+    ["tls", "corrupt message"],
+    ["none", "refused the login"],
+  ]) {
     await page.getByLabel("Encryption").selectOption(security);
     await press(page, "Test and save");
     await page.getByText(advice).waitFor();

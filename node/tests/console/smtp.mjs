@@ -15,14 +15,17 @@ export async function smtpServer(test) {
     socket.unref().on("error", () => socket.destroy());
     reply("220 mock");
     // A node that is killed resets its connections.
-    createInterface({ input: socket, crlfDelay: Infinity }).on("error", () => socket.destroy()).on("line", (line) => {
-      if (message && line !== ".") return message.push(line);
-      if (message) messages.push(message.join("\r\n"));
-      message = line === "DATA" ? [] : null;
-      if (line.startsWith("EHLO")) return reply("250-mock\r\n250 AUTH PLAIN");
-      if (line.startsWith("AUTH")) return reply(atob(line.split(" ")[2]).endsWith(`\0${PASSWORD}`) ? "235 ok" : "535 wrong password");
-      reply(message ? "354 go on" : "250 ok");
-    });
+    createInterface({ input: socket, crlfDelay: Infinity })
+      .on("error", () => socket.destroy())
+      .on("line", (line) => {
+        if (message && line !== ".") return message.push(line);
+        if (message) messages.push(message.join("\r\n"));
+        message = line === "DATA" ? [] : null;
+        if (line.startsWith("EHLO")) return reply("250-mock\r\n250 AUTH PLAIN");
+        if (line.startsWith("AUTH"))
+          return reply(atob(line.split(" ")[2]).endsWith(`\0${PASSWORD}`) ? "235 ok" : "535 wrong password");
+        reply(message ? "354 go on" : "250 ok");
+      });
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   test.after(() => server.close());

@@ -12,9 +12,10 @@ const [SEATS, HOLDS, HOLD_SEATS, CHANGES_PER_S] = [100000, 500, 100, 5000];
 test("100,000 seats follow 5,000 changes a second", async (t) => {
   const id = await stadium(rig.node);
   // No two seats of a hold are neighbours, so each is a change of its own.
-  const hold = (number) => rig.node.call("POST", `/v1/events/${id}/counter/holds`, {
-    lines: [{ seats: each(HOLD_SEATS, (at) => ({ section: 0, seat: ((number * HOLD_SEATS + at) * 7919) % SEATS })) }],
-  });
+  const hold = (number) =>
+    rig.node.call("POST", `/v1/events/${id}/counter/holds`, {
+      lines: [{ seats: each(HOLD_SEATS, (at) => ({ section: 0, seat: ((number * HOLD_SEATS + at) * 7919) % SEATS })) }],
+    });
   await hold(HOLDS);
 
   const page = await tab(t);
@@ -29,12 +30,19 @@ test("100,000 seats follow 5,000 changes a second", async (t) => {
     requestAnimationFrame(frame);
   });
   const begun = Date.now();
-  await Promise.all(each(HOLDS, (number) => sleep((number * HOLD_SEATS * 1000) / CHANGES_PER_S).then(() => hold(number))));
+  await Promise.all(
+    each(HOLDS, (number) => sleep((number * HOLD_SEATS * 1000) / CHANGES_PER_S).then(() => hold(number))),
+  );
   const rate = Math.round((HOLDS * HOLD_SEATS * 1000) / (Date.now() - begun));
   const times = (await page.evaluate(() => window.frameTimes)).sort((a, b) => a - b).map(Math.round);
-  t.diagnostic(`${rate} changes a second, ${times.length} frames: median ${times[times.length >> 1]} ms, longest ${times.at(-1)} ms`);
+  t.diagnostic(
+    `${rate} changes a second, ${times.length} frames: median ${times[times.length >> 1]} ms, longest ${times.at(-1)} ms`,
+  );
 
-  await until("figures and map have all", async () => (await figure(page, "Held")) === "50,100" && (await onMap()) === "50,100");
+  await until(
+    "figures and map have all",
+    async () => (await figure(page, "Held")) === "50,100" && (await onMap()) === "50,100",
+  );
   const amber = await page.locator("canvas").evaluate((canvas) => {
     const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
     const count = (red) => data.filter((value, at) => at % 4 === 0 && value === red).length;

@@ -7,7 +7,8 @@ import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 
 export const [SECRET_KEY, WEBHOOK_SECRET] = ["sk_test_mockMockMock", "whsec_mockMockMock"];
-const PAGE = '<!doctype html><title>Mock Stripe</title><form method="post"><button name="by" value="card">Card</button><button name="by" value="debit">Debit</button></form>';
+const PAGE =
+  '<!doctype html><title>Mock Stripe</title><form method="post"><button name="by" value="card">Card</button><button name="by" value="debit">Debit</button></form>';
 
 export class Stripe {
   objects = [];
@@ -33,21 +34,37 @@ export class Stripe {
   }
 
   #add(object, fields) {
-    this.objects.unshift({ id: `${object.slice(0, 2)}_${this.objects.length}`, object, created: Math.floor(Date.now() / 1000), ...fields });
+    this.objects.unshift({
+      id: `${object.slice(0, 2)}_${this.objects.length}`,
+      object,
+      created: Math.floor(Date.now() / 1000),
+      ...fields,
+    });
     return this.objects[0];
   }
 
   async #serve(request, response) {
     const { pathname: path, search } = new URL(request.url, this.url);
-    const [form, isPost] = [Object.fromEntries(new URLSearchParams(await text(request) || search)), request.method === "POST"];
+    const [form, isPost] = [
+      Object.fromEntries(new URLSearchParams((await text(request)) || search)),
+      request.method === "POST",
+    ];
     if (path.startsWith("/pay/")) {
       if (!isPost) return response.writeHead(200, { "content-type": "text/html" }).end(PAGE);
       const session = this.#find(path.slice(5));
-      Object.assign(session, { status: "complete", payment_intent: this.#add("payment_intent", { status: "processing" }).id });
-      await (form.by === "card" ? this.settle(session, true, "completed") : this.#notify("checkout.session.completed", session));
+      Object.assign(session, {
+        status: "complete",
+        payment_intent: this.#add("payment_intent", { status: "processing" }).id,
+      });
+      await (form.by === "card"
+        ? this.settle(session, true, "completed")
+        : this.#notify("checkout.session.completed", session));
       return response.writeHead(303, { location: session.form.success_url }).end();
     }
-    const reply = (status, body, headers) => response.writeHead(status, { "content-type": "application/json", "request-id": "req_mock", ...headers }).end(JSON.stringify(body));
+    const reply = (status, body, headers) =>
+      response
+        .writeHead(status, { "content-type": "application/json", "request-id": "req_mock", ...headers })
+        .end(JSON.stringify(body));
     const refuse = (status, message) => reply(status, { error: { type: "invalid_request_error", message } });
     const key = request.headers["idempotency-key"];
     if (request.headers.authorization !== `Bearer ${SECRET_KEY}`) return refuse(401, "The key is not valid.");
@@ -60,7 +77,9 @@ export class Stripe {
 
   #get(path, query) {
     if (!path.endsWith("s")) return this.#find(path.split("/").at(-1));
-    const data = this.all(path.slice(4, -1).replace("/", ".")).filter((one) => ["charge", "payment_intent"].every((name) => !query[name] || one[name] === query[name]));
+    const data = this.all(path.slice(4, -1).replace("/", ".")).filter((one) =>
+      ["charge", "payment_intent"].every((name) => !query[name] || one[name] === query[name]),
+    );
     return { object: "list", data, has_more: false };
   }
 
@@ -70,7 +89,13 @@ export class Stripe {
     if (path === "/v1/refunds") {
       const [charge, amount] = [this.#find(form.charge), Number(form.amount)];
       charge.amount_refunded += amount;
-      return this.#add("refund", { charge: charge.id, amount, currency: charge.currency, status: "succeeded", metadata });
+      return this.#add("refund", {
+        charge: charge.id,
+        amount,
+        currency: charge.currency,
+        status: "succeeded",
+        metadata,
+      });
     }
     if (path !== "/v1/checkout/sessions") return null;
     const session = this.#add("checkout.session", { status: "open", payment_status: "unpaid", metadata, form });
@@ -80,11 +105,22 @@ export class Stripe {
   /** Ends the payment of a completed session. */
   settle(session, succeeds, event = succeeds ? "async_payment_succeeded" : "async_payment_failed") {
     const { payment_intent, metadata, form } = session;
-    const failure = { status: "requires_payment_method", last_payment_error: { code: "insufficient_funds", message: "The account has too little money." } };
+    const failure = {
+      status: "requires_payment_method",
+      last_payment_error: { code: "insufficient_funds", message: "The account has too little money." },
+    };
     Object.assign(this.#find(payment_intent), succeeds ? { status: "succeeded" } : failure);
     if (succeeds) {
       const [amount, currency] = ["unit_amount", "currency"].map((name) => form[`line_items[0][price_data][${name}]`]);
-      this.#add("charge", { status: "succeeded", captured: true, amount_captured: Number(amount), amount_refunded: 0, currency, payment_intent, metadata });
+      this.#add("charge", {
+        status: "succeeded",
+        captured: true,
+        amount_captured: Number(amount),
+        amount_refunded: 0,
+        currency,
+        payment_intent,
+        metadata,
+      });
       session.payment_status = "paid";
     }
     return this.#notify(`checkout.session.${event}`, session);
@@ -93,7 +129,11 @@ export class Stripe {
   async #notify(type, object) {
     const [body, now] = [JSON.stringify({ object: "event", type, data: { object } }), Math.floor(Date.now() / 1000)];
     const signature = createHmac("sha256", WEBHOOK_SECRET).update(`${now}.${body}`).digest("hex");
-    const answer = await fetch(this.webhookUrl, { method: "POST", headers: { "stripe-signature": `t=${now},v1=${signature}` }, body });
+    const answer = await fetch(this.webhookUrl, {
+      method: "POST",
+      headers: { "stripe-signature": `t=${now},v1=${signature}` },
+      body,
+    });
     assert.equal(answer.status, 200, await answer.text());
   }
 }

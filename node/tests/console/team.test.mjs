@@ -16,7 +16,8 @@ const session = (page) => page.evaluate(() => fetch("/v1/session").then((answer)
 /** Decodes the plain text of an email. */
 function textOf(message) {
   const [, head, body] = /(Content-Type: text\/plain.*?)\r\n\r\n(.*?)(?:\r\n--|$)/is.exec(message);
-  if (/quoted-printable/i.test(head)) return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replaceAll("=", "%"));
+  if (/quoted-printable/i.test(head))
+    return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replaceAll("=", "%"));
   return /base64/i.test(head) ? Buffer.from(body, "base64").toString() : body;
 }
 
@@ -123,10 +124,21 @@ test("an operator starts a new organiser's team, resets a password, and promotes
 
 test("invitations and password resets arrive by email", async (t) => {
   const { port, messages } = await smtpServer(t);
-  await rig.node.call("PUT", "/v1/mail-server?organiser=Arena", { host: "127.0.0.1", port, security: "none", sender: "office@arena.example" });
-  const linkIn = async (at) => /http:\S+#\w+=[\w.-]+/.exec(textOf(await until("the email arrives", () => messages[at])))[0];
-  const invite = (email, roles) => rig.node.call("POST", "/v1/team", { email, roles, organiser: "Arena", language: "zh" });
-  assert.equal((await invite("auditor@arena.example", ["auditor"])).emailed, false, "an organiser's server never sees an auditor's link");
+  await rig.node.call("PUT", "/v1/mail-server?organiser=Arena", {
+    host: "127.0.0.1",
+    port,
+    security: "none",
+    sender: "office@arena.example",
+  });
+  const linkIn = async (at) =>
+    /http:\S+#\w+=[\w.-]+/.exec(textOf(await until("the email arrives", () => messages[at])))[0];
+  const invite = (email, roles) =>
+    rig.node.call("POST", "/v1/team", { email, roles, organiser: "Arena", language: "zh" });
+  assert.equal(
+    (await invite("auditor@arena.example", ["auditor"])).emailed,
+    false,
+    "an organiser's server never sees an auditor's link",
+  );
   assert.equal((await invite("mei@arena.example", ["organiser"])).emailed, true);
 
   const mei = await tab(t, { key: null, locale: "zh-CN" });
@@ -159,8 +171,16 @@ test("an organiser sets up single sign-on, which admits only that organiser's st
   const node = await Node.start({ config: '[notifications]\nallow_private = ["127.0.0.1"]' });
   t.after(() => node.stop());
   const account = (name, email_verified = true) => ({ email: `${name}@Work.example`, email_verified });
-  serve(node.url, { anna: account("Anna"), unverified: account("anna", false), auditor: account("audit"), neighbour: account("ben") }, "PS256");
-  for (const [name, role, organiser] of [["Anna", "organiser", "Opera"], ["Audit", "auditor", "Opera"], ["Ben", "organiser", "Arena"]]) {
+  serve(
+    node.url,
+    { anna: account("Anna"), unverified: account("anna", false), auditor: account("audit"), neighbour: account("ben") },
+    "PS256",
+  );
+  for (const [name, role, organiser] of [
+    ["Anna", "organiser", "Opera"],
+    ["Audit", "auditor", "Opera"],
+    ["Ben", "organiser", "Arena"],
+  ]) {
     await node.call("POST", "/v1/team", { email: `${name}@work.example`, name, roles: [role, "scanner"], organiser });
   }
 
@@ -168,7 +188,16 @@ test("an organiser sets up single sign-on, which admits only that organiser's st
   const dialog = manager.getByRole("dialog");
   await go(manager, "#/team");
   await press(manager, "Set up single sign-on");
-  await fillIn(dialog, { "Provider name": "Work", "Issuer URL": `${issuer}/typo`, "Client ID": CLIENT.client_id, "Client secret": CLIENT.client_secret }, "Save");
+  await fillIn(
+    dialog,
+    {
+      "Provider name": "Work",
+      "Issuer URL": `${issuer}/typo`,
+      "Client ID": CLIENT.client_id,
+      "Client secret": CLIENT.client_secret,
+    },
+    "Save",
+  );
   await dialog.getByText("answered with status 404").waitFor();
   await inspect(manager, "team-provider");
   await fillIn(dialog, { "Issuer URL": `${issuer}/.well-known/openid-configuration` }, "Save");
@@ -179,7 +208,12 @@ test("an organiser sets up single sign-on, which admits only that organiser's st
 
   const page = await tab(t, { node, key: null, origins: [issuer] });
   await page.goto(await manager.locator("main .secret").innerText());
-  const refusals = { cancel: "provider refused", unverified: "no verified email", auditor: "is not in the team", neighbour: "is not in the team" };
+  const refusals = {
+    cancel: "provider refused",
+    unverified: "no verified email",
+    auditor: "is not in the team",
+    neighbour: "is not in the team",
+  };
   for (const [name, refusal] of Object.entries(refusals)) {
     await signOn(page, name);
     await page.getByText(refusal).waitFor();
@@ -193,16 +227,32 @@ test("an organiser sets up single sign-on, which admits only that organiser's st
   await press(page.getByRole("dialog"), "Turn off");
   await page.getByRole("button", { name: "Set up single sign-on" }).waitFor();
   const { records } = await node.call("GET", "/v1/audit?actor=anna@work.example");
-  assert.deepEqual(records.map(({ change }) => change.route), ["DELETE /v1/identity-provider", "POST /v1/sso-session"]);
+  assert.deepEqual(
+    records.map(({ change }) => change.route),
+    ["DELETE /v1/identity-provider", "POST /v1/sso-session"],
+  );
 });
 
 test("a configured provider's groups give roles, and the audit log names the person", async (t) => {
   const { issuer, serve } = await identityProvider(t);
-  const settings = { issuer, ...CLIENT, name: "Work", scopes: ["email", "groups"], role_claim: "groups", organiser: "Opera" };
+  const settings = {
+    issuer,
+    ...CLIENT,
+    name: "Work",
+    scopes: ["email", "groups"],
+    role_claim: "groups",
+    organiser: "Opera",
+  };
   const lines = Object.entries(settings).map(([name, value]) => `${name} = ${JSON.stringify(value)}`);
-  const node = await Node.start({ config: ["[[access.issuers]]", ...lines, 'roles = { managers = "organiser", ushers = "scanner" }'].join("\n") });
+  const node = await Node.start({
+    config: ["[[access.issuers]]", ...lines, 'roles = { managers = "organiser", ushers = "scanner" }'].join("\n"),
+  });
   t.after(() => node.stop());
-  serve(node.url, { u17: { email: "anna@work.example", groups: ["ushers", "choir", "managers"] }, u18: { groups: ["operator"] } }, "ES384");
+  serve(
+    node.url,
+    { u17: { email: "anna@work.example", groups: ["ushers", "choir", "managers"] }, u18: { groups: ["operator"] } },
+    "ES384",
+  );
 
   const page = await tab(t, { node, key: null, origins: [issuer] });
   await page.goto(`${node.url}/#/access`);
@@ -215,9 +265,15 @@ test("a configured provider's groups give roles, and the audit log names the per
   await page.locator(".secret").waitFor();
   await press(page.getByRole("dialog"), "Close");
   await inspect(page, "team-api-keys");
-  const { records: [{ change }] } = await node.call("GET", "/v1/audit?actor=anna@work.example");
+  const {
+    records: [{ change }],
+  } = await node.call("GET", "/v1/audit?actor=anna@work.example");
   assert.deepEqual([change.actor, change.role], [`anna@work.example (u17 at ${issuer})`, "organiser+scanner"]);
 
-  const repeated = await fetch(`${node.url}/v1/sso-session`, { method: "POST", headers: { "x-onsale-console": "1" }, body: (await finished).postData() });
+  const repeated = await fetch(`${node.url}/v1/sso-session`, {
+    method: "POST",
+    headers: { "x-onsale-console": "1" },
+    body: (await finished).postData(),
+  });
   assert.match((await repeated.json()).detail, /already used/);
 });

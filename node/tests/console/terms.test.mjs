@@ -17,10 +17,18 @@ const saved = (page) => page.getByText("No unsaved changes").waitFor();
 
 /** Creates a run on consecutive days, and returns the IDs of its performances. */
 async function run(count, files = {}) {
-  const about = new URLSearchParams({ name: "Twelfth Night", organiser: "Opera", time_zone: "Europe/London", starts_at: `${day(60)}T19:30`, test_mode: true });
+  const about = new URLSearchParams({
+    name: "Twelfth Night",
+    organiser: "Opera",
+    time_zone: "Europe/London",
+    starts_at: `${day(60)}T19:30`,
+    test_mode: true,
+  });
   const { event_id: id } = await rig.node.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
   for (const [part, text] of Object.entries(files)) await api("PUT", id, `/${part}`, text);
-  return count > 1 ? (await api("POST", id, "/series", { every: "day", count })).performances.map((one) => one.event_id) : [id];
+  return count > 1
+    ? (await api("POST", id, "/series", { every: "day", count })).performances.map((one) => one.event_id)
+    : [id];
 }
 
 async function editor(t, id, options) {
@@ -38,7 +46,10 @@ test("a series is priced in the forms, sells as the example says, and reports it
   await press(page, "Add a tier");
   await shows(page, /£130\.00.*£65\.00/);
   await inspect(page, "terms-refunds");
-  await page.getByLabel(/^Time before/).nth(1).fill("200");
+  await page
+    .getByLabel(/^Time before/)
+    .nth(1)
+    .fill("200");
   await shows(page, /later get more back/);
   await formTab(page, "Tax and fees").click();
   await control(page, "How it is charged").selectOption("Added to the prices");
@@ -50,7 +61,10 @@ test("a series is priced in the forms, sells as the example says, and reports it
 
   for (const id of ids.slice(1)) {
     await api("POST", id, "/open");
-    const { hold_id, price } = await api("POST", id, "/counter/holds", { lines: [{ quantity: 2, category: 0 }], codes: ["friends"] });
+    const { hold_id, price } = await api("POST", id, "/counter/holds", {
+      lines: [{ quantity: 2, category: 0 }],
+      codes: ["friends"],
+    });
     assert.equal(price.total, 7500);
     await api("POST", id, "/counter/orders", { hold_id, payment_reference: "cash" });
   }
@@ -97,7 +111,8 @@ test("a colleague's edit and a date's own price are replaced only on request", a
   const list = read("node/interfaces/http/console/sample/prices.toml");
   const ids = await run(3, { prices: list });
   const page = await editor(t, ids[0]);
-  const stalls = () => Promise.all(ids.map(async (id) => Object.values((await terms(id)).prices.values.prices.Stalls).join()));
+  const stalls = () =>
+    Promise.all(ids.map(async (id) => Object.values((await terms(id)).prices.values.prices.Stalls).join()));
   await api("PUT", ids[0], "/prices", list.replace("child = 31", "child = 33"));
   await api("PUT", ids[2], "/prices", list.replace("adult = 62", "adult = 45"));
   await control(page, "Stalls, Adult").fill("64");
@@ -149,7 +164,10 @@ test("door times, the sales window and the waiting room reach each date", async 
   await press(page, "Enable the waiting room");
   await page.getByText("The waiting room is enabled").waitFor();
   const queue = await api("GET", ids[1], "/queue");
-  assert.deepEqual([queue.per_minute, Date.parse(queue.opens_at)], [50, Date.parse((await api("GET", ids[1], "")).sale_opens_at)]);
+  assert.deepEqual(
+    [queue.per_minute, Date.parse(queue.opens_at)],
+    [50, Date.parse((await api("GET", ids[1], "")).sale_opens_at)],
+  );
 
   await api("PUT", ids[0], "/queue", { paused: true, closed: false, per_minute: 70, hold_ms: 250 });
   await page.getByLabel("Maximum visitors per minute").fill("60");
@@ -189,9 +207,15 @@ test("ticket types, offers and refund terms are added, changed and removed", asy
   await shows(page, "Until the event ends");
   await press(page, "Save");
   await saved(page);
-  const { prices: { values: prices }, policy: { values: policy } } = await terms(id);
+  const {
+    prices: { values: prices },
+    policy: { values: policy },
+  } = await terms(id);
   assert.deepEqual(prices.prices.Boxes, { adult: "55", child: "55", "über 65": "20,50" });
-  assert.deepEqual([prices.fee[0].amount, prices.rule[4].uses_per_code, prices.rule[4].best_of], ["2%", "unlimited", "discount"]);
+  assert.deepEqual(
+    [prices.fee[0].amount, prices.rule[4].uses_per_code, prices.rule[4].best_of],
+    ["2%", "unlimited", "discount"],
+  );
   assert.deepEqual(policy.entry, [{ types: ["adult", "child", "über 65"], in_and_out: true }]);
 });
 

@@ -20,14 +20,28 @@ test("a run of twelve performances goes from an empty server to its first sale i
     addEventListener("pointerdown", () => window.countClicks(1), true);
     addEventListener("change", ({ target }) => target.localName === "select" && window.countClicks(2), true);
   });
-  const click = (role, name, within = page) => within.getByRole(role, { name, exact: typeof name === "string" }).first().click();
+  const click = (role, name, within = page) =>
+    within
+      .getByRole(role, { name, exact: typeof name === "string" })
+      .first()
+      .click();
   const type = async (fields, within = page) => {
-    for (const [label, text] of Object.entries(fields)) await within.getByLabel(new RegExp(`^${label}`)).and(page.locator("input:visible, textarea:visible")).first().fill(text);
+    for (const [label, text] of Object.entries(fields))
+      await within
+        .getByLabel(new RegExp(`^${label}`))
+        .and(page.locator("input:visible, textarea:visible"))
+        .first()
+        .fill(text);
   };
 
   await page.goto(node.link);
   await click("link", /^New event/);
-  await type({ "Event name": "Twelfth Night", Organiser: "Riverside Theatre", Venue: "Riverside Theatre", Address: "1 Quay Street, Bristol" });
+  await type({
+    "Event name": "Twelfth Night",
+    Organiser: "Riverside Theatre",
+    Venue: "Riverside Theatre",
+    Address: "1 Quay Street, Bristol",
+  });
   await click("radio", /^Try it in test mode/);
   await click("link", "Draw a hall");
   await click("link", /^Theatre with balcony/);
@@ -52,15 +66,21 @@ test("a run of twelve performances goes from an empty server to its first sale i
   await click("link", "Set up email");
   await page.getByLabel("Encryption").selectOption("none");
   await type({
-    "Server name": "127.0.0.1", Port: String(smtp.port), Username: "tickets", Password: PASSWORD,
-    "Sender address": "tickets@riverside.example", "Send a test email to": "manager@riverside.example",
+    "Server name": "127.0.0.1",
+    Port: String(smtp.port),
+    Username: "tickets",
+    Password: PASSWORD,
+    "Sender address": "tickets@riverside.example",
+    "Send a test email to": "manager@riverside.example",
   });
   await click("button", "Test and save");
 
   await click("link", "Add legal texts");
   await type({
-    "Postal address": "1 Quay Street\nBristol", "Contact email": "box@riverside.example",
-    "Terms of sale": "Latecomers wait for the interval.", "Privacy notice": "We use your details only for your order.",
+    "Postal address": "1 Quay Street\nBristol",
+    "Contact email": "box@riverside.example",
+    "Terms of sale": "Latecomers wait for the interval.",
+    "Privacy notice": "We use your details only for your order.",
   });
   await click("button", "Save");
   await click("button", "Start test sales for 12 dates");
@@ -82,7 +102,10 @@ test("a run of twelve performances goes from an empty server to its first sale i
   await shop.close();
 
   await click("link", "Invite your colleagues");
-  for (const [Name, role] of [["Clara", /^Box office/], ["Victor", /^Scanner/]]) {
+  for (const [Name, role] of [
+    ["Clara", /^Box office/],
+    ["Victor", /^Scanner/],
+  ]) {
     const dialog = page.getByRole("dialog");
     await click("button", "Invite a colleague");
     await type({ Email: `${Name.toLowerCase()}@riverside.example`, Name }, dialog);
@@ -93,12 +116,18 @@ test("a run of twelve performances goes from an empty server to its first sale i
   t.diagnostic(`${clicks} clicks, including the hall and the buyer's`);
   assert.ok(clicks > 20 && clicks <= CLICKS_MAX, `${clicks} clicks`);
 
-  for (const to of ["manager@", "ada@", "clara@", "victor@"]) await until(`an email to ${to}`, () => smtp.messages.some((message) => message.includes(to)));
-  const { halls: [hall] } = await node.call("GET", "/v1/halls");
+  for (const to of ["manager@", "ada@", "clara@", "victor@"])
+    await until(`an email to ${to}`, () => smtp.messages.some((message) => message.includes(to)));
+  const {
+    halls: [hall],
+  } = await node.call("GET", "/v1/halls");
   assert.deepEqual([hall.seats, hall.wheelchair, hall.categories.length], [600, 4, 3]);
   const [{ series_id }] = (await node.call("GET", "/v1/events")).events;
   const { events } = await node.call("GET", `/v1/catalogue?series=${series_id}`);
-  assert.deepEqual(events.map(({ starts_at }) => new Date(starts_at).getUTCDay()), [2, 3, 4, 5, 6, 2, 3, 4, 5, 6, 2, 3]);
+  assert.deepEqual(
+    events.map(({ starts_at }) => new Date(starts_at).getUTCDay()),
+    [2, 3, 4, 5, 6, 2, 3, 4, 5, 6, 2, 3],
+  );
   for (const [at, { event_id, starts_at, phase, listing, prices, seats }] of events.entries()) {
     assert.deepEqual([starts_at.slice(11, 16), phase, listing.draft, seats.sold], ["19:30", "open", false, at ? 0 : 2]);
     assert.deepEqual([prices.currency, prices.least, prices.most, prices.all_in_most], ["GBP", 1000, 4000, 4150]);

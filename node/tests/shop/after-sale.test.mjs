@@ -16,8 +16,13 @@ const THEATRE = {
 const day = (ahead) => soon(ahead * 86400).slice(0, 10);
 
 async function statement({ provider }) {
-  const response = await fetch(`${provider.url}/v1/statement`, { headers: { authorization: `Bearer ${provider.secret}` } });
-  const rows = (await response.text()).trim().split("\n").map((row) => row.split(","));
+  const response = await fetch(`${provider.url}/v1/statement`, {
+    headers: { authorization: `Bearer ${provider.secret}` },
+  });
+  const rows = (await response.text())
+    .trim()
+    .split("\n")
+    .map((row) => row.split(","));
   return rows.map(([, kind, , , amount]) => `${kind} ${(amount.replace(/\D/g, "") / 100).toFixed(2)}`);
 }
 
@@ -25,7 +30,10 @@ async function statement({ provider }) {
 async function moves(cluster, expected, action) {
   const before = (await statement(cluster)).length;
   await action();
-  await until(`the provider has ${expected}`, async () => (await statement(cluster)).length >= before + expected.length);
+  await until(
+    `the provider has ${expected}`,
+    async () => (await statement(cluster)).length >= before + expected.length,
+  );
   assert.deepEqual((await statement(cluster)).slice(before), expected);
 }
 
@@ -53,13 +61,31 @@ async function confirm(page, done) {
 }
 
 /** Sends the page's form, as the first click of a double click does. */
-const send = (page) => page.locator("main form").evaluate((form) => fetch(form.action, { method: "POST", redirect: "manual", body: new URLSearchParams(new FormData(form)) }).then(() => {}));
+const send = (page) =>
+  page
+    .locator("main form")
+    .evaluate((form) =>
+      fetch(form.action, { method: "POST", redirect: "manual", body: new URLSearchParams(new FormData(form)) }).then(
+        () => {},
+      ),
+    );
 
 /** Creates an event with a waiting room that admits visitors. */
 async function withQueue(cluster, event) {
-  const id = await cluster.event({ ...event, open: false, tables: `${event.tables ?? ""}\n[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"` });
-  await until("the opening is moved", async () => (await cluster.fetch("PUT", `/v1/events/${id}/queue/times`, { lobby_at: soon(-60), opens_at: soon(1) })).ok);
-  await until("the lobby has closed", async () => (await cluster.call("GET", `/v1/events/${id}/queue`)).phase !== "gathering");
+  const id = await cluster.event({
+    ...event,
+    open: false,
+    tables: `${event.tables ?? ""}\n[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(1800)}"`,
+  });
+  await until(
+    "the opening is moved",
+    async () =>
+      (await cluster.fetch("PUT", `/v1/events/${id}/queue/times`, { lobby_at: soon(-60), opens_at: soon(1) })).ok,
+  );
+  await until(
+    "the lobby has closed",
+    async () => (await cluster.call("GET", `/v1/events/${id}/queue`)).phase !== "gathering",
+  );
   return id;
 }
 
@@ -68,12 +94,21 @@ async function join(page, event) {
   await go(page, "#join");
 }
 
-const waits = (page, url, expected) => until(`${url} leads to the queue: ${expected}`, async () => (await page.request.get(url)).url().includes("/q/") === expected);
+const waits = (page, url, expected) =>
+  until(
+    `${url} leads to the queue: ${expected}`,
+    async () => (await page.request.get(url)).url().includes("/q/") === expected,
+  );
 
 /** Refunds an amount on the event's only order. */
 async function goodwill(cluster, id, amount) {
-  const order = await until("the order is listed", async () => JSON.parse(await cluster.ctl("--json", "orders", "list", "--event", id)).orders[0]?.order_id);
-  await moves(cluster, [`refund ${amount}`], () => cluster.ctl("returns", "goodwill", id, order, amount, "--reason", "Late start"));
+  const order = await until(
+    "the order is listed",
+    async () => JSON.parse(await cluster.ctl("--json", "orders", "list", "--event", id)).orders[0]?.order_id,
+  );
+  await moves(cluster, [`refund ${amount}`], () =>
+    cluster.ctl("returns", "goodwill", id, order, amount, "--reason", "Late start"),
+  );
 }
 
 /** Buys one ticket, and opens the quote for reselling it at face value. */
@@ -107,39 +142,43 @@ check(13, "a return refunds its quote, and asks again if that has shrunk", async
   assert.deepEqual(await valid(cluster, id, old), [true, false]);
 });
 
-check(13, "an exchange refunds or charges its quote, also at the buyer's limit", async ({ cluster, url, tab, text }) => {
-  const [id, page] = [await cluster.event({ ...THEATRE, tables: "[rules]\nbuyer_limit = 2" }), await tab()];
-  await buy(page, url(`/e/${id}/tickets`));
-  const all = await codes(page);
-  await go(page, "a[href$='/exchange']");
-  await page.check("[name=ticket][value='1']");
-  await go(page);
-  await page.check("[name=category][value='3']");
-  await inspect(page, "exchange-seats");
-  await go(page);
-  await quotes(page, "37.60");
-  await moves(cluster, ["refund 37.60"], () => confirm(page, "exchanged"));
-  all.push(...(await codes(page)));
-
-  const upgrade = async () => {
+check(
+  13,
+  "an exchange refunds or charges its quote, also at the buyer's limit",
+  async ({ cluster, url, tab, text }) => {
+    const [id, page] = [await cluster.event({ ...THEATRE, tables: "[rules]\nbuyer_limit = 2" }), await tab()];
+    await buy(page, url(`/e/${id}/tickets`));
+    const all = await codes(page);
     await go(page, "a[href$='/exchange']");
-    await page.check("[name=category][value='1']");
+    await page.check("[name=ticket][value='1']");
     await go(page);
-    await quotes(page, "33.00");
-  };
-  await upgrade();
-  await inspect(page, "exchange-quote");
-  await page.click("#confirm");
-  await page.click("button[value=give-up]");
-  await page.getByText(text("after.exchange.unchanged")).waitFor();
-  await inspect(page, "exchange-unpaid");
-  assert.deepEqual(await valid(cluster, id, all), [false, true, true]);
+    await page.check("[name=category][value='3']");
+    await inspect(page, "exchange-seats");
+    await go(page);
+    await quotes(page, "37.60");
+    await moves(cluster, ["refund 37.60"], () => confirm(page, "exchanged"));
+    all.push(...(await codes(page)));
 
-  await go(page, "#back");
-  await upgrade();
-  await moves(cluster, ["charge 33.00"], () => page.click("#confirm").then(() => pay(page)));
-  assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(page))]), [false, true, false, true]);
-});
+    const upgrade = async () => {
+      await go(page, "a[href$='/exchange']");
+      await page.check("[name=category][value='1']");
+      await go(page);
+      await quotes(page, "33.00");
+    };
+    await upgrade();
+    await inspect(page, "exchange-quote");
+    await page.click("#confirm");
+    await page.click("button[value=give-up]");
+    await page.getByText(text("after.exchange.unchanged")).waitFor();
+    await inspect(page, "exchange-unpaid");
+    assert.deepEqual(await valid(cluster, id, all), [false, true, true]);
+
+    await go(page, "#back");
+    await upgrade();
+    await moves(cluster, ["charge 33.00"], () => page.click("#confirm").then(() => pay(page)));
+    assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(page))]), [false, true, false, true]);
+  },
+);
 
 /** Opens the quote for exchanging the only ticket for a given seat in the front row. */
 async function moveForward(page, order) {
@@ -148,61 +187,81 @@ async function moveForward(page, order) {
   await quotes(page, "3.00");
 }
 
-check(13, "the new seat is reserved during payment, or else the slower buyer is refunded", async ({ cluster, url, tab, text }) => {
-  const [page, rival] = [await tab(), await tab()];
-  for (const limit of [2, 1]) {
-    const id = await cluster.event({ ...THEATRE, tables: `[rules]\nbuyer_limit = ${limit}` });
-    const [order] = (await buy(page, url(`/e/${id}/tickets`), { quantity: 1 })).split("?");
-    const old = await codes(page);
-    await rival.goto(url(`/e/${id}/tickets?view=list&seat=0.0`));
-    await moveForward(page, order);
-    await page.click("#confirm");
-    await page.click("button[value=give-up]");
-    await page.getByText(text("after.not_paid")).waitFor();
-    await moveForward(page, order);
-    await send(page);
-    await page.context().clearCookies({ name: "deal" });
-    await go(page, "#confirm");
-    await go(rival);
-    assert.equal(rival.url().includes("/c/"), limit === 1);
-    if (limit === 2) {
-      await moves(cluster, ["charge 3.00"], () => pay(page));
-    } else {
-      await moves(cluster, ["charge 3.00", "refund 3.00"], () => page.click("button[value=pay]"));
-      await page.getByText(text("after.too_late")).waitFor();
-      await inspect(page, "exchange-refunded");
+check(
+  13,
+  "the new seat is reserved during payment, or else the slower buyer is refunded",
+  async ({ cluster, url, tab, text }) => {
+    const [page, rival] = [await tab(), await tab()];
+    for (const limit of [2, 1]) {
+      const id = await cluster.event({ ...THEATRE, tables: `[rules]\nbuyer_limit = ${limit}` });
+      const [order] = (await buy(page, url(`/e/${id}/tickets`), { quantity: 1 })).split("?");
+      const old = await codes(page);
+      await rival.goto(url(`/e/${id}/tickets?view=list&seat=0.0`));
+      await moveForward(page, order);
+      await page.click("#confirm");
+      await page.click("button[value=give-up]");
+      await page.getByText(text("after.not_paid")).waitFor();
+      await moveForward(page, order);
+      await send(page);
+      await page.context().clearCookies({ name: "deal" });
+      await go(page, "#confirm");
+      await go(rival);
+      assert.equal(rival.url().includes("/c/"), limit === 1);
+      if (limit === 2) {
+        await moves(cluster, ["charge 3.00"], () => pay(page));
+      } else {
+        await moves(cluster, ["charge 3.00", "refund 3.00"], () => page.click("button[value=pay]"));
+        await page.getByText(text("after.too_late")).waitFor();
+        await inspect(page, "exchange-refunded");
+      }
+      assert.deepEqual(await valid(cluster, id, old), [limit === 1]);
     }
-    assert.deepEqual(await valid(cluster, id, old), [limit === 1]);
-  }
-}, { languages: ["en"] });
+  },
+  { languages: ["en"] },
+);
 
-check(13, "emails link to an order and its gift after an instance's secret is replaced", async ({ cluster, url, tab }) => {
-  const [id, page, instance] = [await cluster.event(THEATRE), await tab(), await cluster.instance()];
-  await buy(page, url(`/e/${id}/tickets`, instance.url), { email: "giver@example.org" });
-  await go(page, "a[href$='/give?place=2']");
-  await page.fill("[name=name]", "Lei");
-  await page.fill("[name=email]", "lei@example.org");
-  await go(page);
-  await confirm(page, "given");
-  const link = async (address, pattern) => (await cluster.email(address, pattern)).links.find((one) => /\/[ot]\//.test(one));
-  const old = [await link("giver@example.org", /\/o\//), await link("lei@example.org", /\/t\//)];
+check(
+  13,
+  "emails link to an order and its gift after an instance's secret is replaced",
+  async ({ cluster, url, tab }) => {
+    const [id, page, instance] = [await cluster.event(THEATRE), await tab(), await cluster.instance()];
+    await buy(page, url(`/e/${id}/tickets`, instance.url), { email: "giver@example.org" });
+    await go(page, "a[href$='/give?place=2']");
+    await page.fill("[name=name]", "Lei");
+    await page.fill("[name=email]", "lei@example.org");
+    await go(page);
+    await confirm(page, "given");
+    const link = async (address, pattern) =>
+      (await cluster.email(address, pattern)).links.find((one) => /\/[ot]\//.test(one));
+    const old = [await link("giver@example.org", /\/o\//), await link("lei@example.org", /\/t\//)];
 
-  await instance.kill();
-  instance.env.ONSALE_SHOP_SECRETS = "a secret that is in no node's configuration";
-  await instance.start();
-  for (const one of old) assert.equal((await fetch(one)).status, 404);
-  await cluster.call("POST", `/v1/events/${id}/postpone`, { starts_at: soon(200 * 86400), answer_until: soon(20 * 86400) });
-  await page.goto(await link("giver@example.org", /event\.moved/));
-  assert.equal((await codes(page)).length, 1);
-  await page.goto(await link("lei@example.org", /event\.moved/));
-  assert.ok(await cluster.accepts(id, await scan(page.locator("#rotating svg"))));
-}, { cluster: {}, languages: ["en"] });
+    await instance.kill();
+    instance.env.ONSALE_SHOP_SECRETS = "a secret that is in no node's configuration";
+    await instance.start();
+    for (const one of old) assert.equal((await fetch(one)).status, 404);
+    await cluster.call("POST", `/v1/events/${id}/postpone`, {
+      starts_at: soon(200 * 86400),
+      answer_until: soon(20 * 86400),
+    });
+    await page.goto(await link("giver@example.org", /event\.moved/));
+    assert.equal((await codes(page)).length, 1);
+    await page.goto(await link("lei@example.org", /event\.moved/));
+    assert.ok(await cluster.accepts(id, await scan(page.locator("#rotating svg"))));
+  },
+  { cluster: {}, languages: ["en"] },
+);
 
 check(13, "only the recipient of a gift gets its new code", async ({ cluster, language, url, tab, text }) => {
   const [id, page, friend] = [await cluster.event(THEATRE), await tab(), await tab()];
   const [giver, recipient, name] = [`giver-${language}@example.org`, `recipient-${language}@example.org`, "李雷 <b>&"];
   const [order] = (await buy(page, url(`/e/${id}/tickets`), { email: giver })).split("?");
-  const [old, oldLink] = [await codes(page), await page.locator("a[href*='/t/']").last().evaluate((link) => link.href)];
+  const [old, oldLink] = [
+    await codes(page),
+    await page
+      .locator("a[href*='/t/']")
+      .last()
+      .evaluate((link) => link.href),
+  ];
   for (const path of ["give?place=2", "resell?place=2", "exchange"]) {
     await friend.goto(`${order}/${path}`);
     assert.match(friend.url(), /\/sign-in/);
@@ -222,9 +281,19 @@ check(13, "only the recipient of a gift gets its new code", async ({ cluster, la
 
   const link = (await cluster.email(recipient, /\/t\//)).links.find((one) => one.includes("/t/"));
   await friend.goto(link);
-  assert.deepEqual(await valid(cluster, id, [...old, await scan(friend.locator("#rotating svg"))]), [true, false, true]);
+  assert.deepEqual(await valid(cluster, id, [...old, await scan(friend.locator("#rotating svg"))]), [
+    true,
+    false,
+    true,
+  ]);
   assert.deepEqual(await codes(page), [old[0]]);
-  const seen = [await page.content(), ...cluster.messages().filter(({ data }) => data.to === giver).map(({ all }) => all)];
+  const seen = [
+    await page.content(),
+    ...cluster
+      .messages()
+      .filter(({ data }) => data.to === giver)
+      .map(({ all }) => all),
+  ];
   assert.ok(seen.length > 1 && !seen.join().includes(link.split("/").at(-1)));
   await page.goto(oldLink);
   assert.equal(await page.locator(".qr").count(), 0);
@@ -273,54 +342,78 @@ check(13, "a resale charges the buyer and refunds the seller as quoted", async (
   assert.deepEqual(await valid(cluster, id, [...all, ...(await codes(buyer))]), [false, false, true]);
 });
 
-check(13, "a seller is asked again if the refund shrinks", async ({ cluster, url, tab, text }) => {
-  const [id, page] = [await cluster.event(THEATRE), await tab()];
-  await resell(page, url(`/e/${id}/tickets`));
-  await goodwill(cluster, id, "41.00");
-  await go(page, "#confirm");
-  await page.getByText(text("after.refund_changed")).waitFor();
-  assert.match(await page.getByText(text("after.resell.profit")).innerText(), /39\.00.+41\.00/);
-  await confirm(page, "offered");
-  await page.goto(url(`/e/${id}/resale/1-1`));
-  await moves(cluster, ["charge 80.00", "refund 39.00"], () => checkOut(page).then(() => pay(page)));
-}, { languages: ["en"] });
+check(
+  13,
+  "a seller is asked again if the refund shrinks",
+  async ({ cluster, url, tab, text }) => {
+    const [id, page] = [await cluster.event(THEATRE), await tab()];
+    await resell(page, url(`/e/${id}/tickets`));
+    await goodwill(cluster, id, "41.00");
+    await go(page, "#confirm");
+    await page.getByText(text("after.refund_changed")).waitFor();
+    assert.match(await page.getByText(text("after.resell.profit")).innerText(), /39\.00.+41\.00/);
+    await confirm(page, "offered");
+    await page.goto(url(`/e/${id}/resale/1-1`));
+    await moves(cluster, ["charge 80.00", "refund 39.00"], () => checkOut(page).then(() => pay(page)));
+  },
+  { languages: ["en"] },
+);
 
-check(13, "a resale offer waits for the buyer's turn and counts towards the limit", async ({ cluster, url, tab, text }) => {
-  const [id, seller, buyer] = [await withQueue(cluster, { ...THEATRE, tables: "[rules]\nbuyer_limit = 1" }), await tab(), await tab()];
-  const [event, tickets, offer] = ["", "/tickets", "/resale/1-1"].map((path) => url(`/e/${id}${path}`));
-  await join(seller, event);
-  await waits(seller, tickets, false);
-  await resell(seller, tickets);
-  await confirm(seller, "offered");
-  await cluster.ctl("queue", "pause", id);
-  await join(buyer, event);
-  await waits(buyer, offer, true);
-  await cluster.ctl("queue", "resume", id);
-  await waits(buyer, tickets, false);
-  await hold(buyer, tickets, 1);
-  await buyer.goto(offer);
-  await buyer.fill("[name=name]", "Ada Lovelace");
-  await buyer.fill("[name=email]", "ada@example.org");
-  await go(buyer, "#pay");
-  await buyer.getByText(text("refusal.LIMIT_PER_BUYER")).waitFor();
-}, { languages: ["en"] });
+check(
+  13,
+  "a resale offer waits for the buyer's turn and counts towards the limit",
+  async ({ cluster, url, tab, text }) => {
+    const [id, seller, buyer] = [
+      await withQueue(cluster, { ...THEATRE, tables: "[rules]\nbuyer_limit = 1" }),
+      await tab(),
+      await tab(),
+    ];
+    const [event, tickets, offer] = ["", "/tickets", "/resale/1-1"].map((path) => url(`/e/${id}${path}`));
+    await join(seller, event);
+    await waits(seller, tickets, false);
+    await resell(seller, tickets);
+    await confirm(seller, "offered");
+    await cluster.ctl("queue", "pause", id);
+    await join(buyer, event);
+    await waits(buyer, offer, true);
+    await cluster.ctl("queue", "resume", id);
+    await waits(buyer, tickets, false);
+    await hold(buyer, tickets, 1);
+    await buyer.goto(offer);
+    await buyer.fill("[name=name]", "Ada Lovelace");
+    await buyer.fill("[name=email]", "ada@example.org");
+    await go(buyer, "#pay");
+    await buyer.getByText(text("refusal.LIMIT_PER_BUYER")).waitFor();
+  },
+  { languages: ["en"] },
+);
 
-check(13, "a voucher pays for one order, and its rest for part of the next", async ({ cluster, url, tab }) => {
-  const [id, page] = [await cluster.event(THEATRE), await tab()];
-  await cluster.call("POST", `/v1/events/${id}/books/transfers`, { kind: "voucher_sold", amount: "100", code: "GIFT-ABCD-EFGH", reference: "v" });
-  for (const expected of [[], ["charge 64.00"]]) {
-    await page.goto(url(`/e/${id}/tickets?quantity=1`));
-    await go(page);
-    await page.click("details:has([name=code]) summary");
-    await page.fill("[name=code]", "gift abcd efgh");
-    await page.press("[name=code]", "Enter");
-    await page.locator("#pay", { hasNotText: "82.00" }).waitFor();
-    await page.fill("[name=name]", "Ada Lovelace");
-    await page.fill("[name=email]", "ada@example.org");
-    await moves(cluster, expected, () => page.click("#pay").then(() => expected.length && pay(page)));
-    assert.deepEqual(await valid(cluster, id, await codes(page)), [true]);
-  }
-}, { languages: ["en"] });
+check(
+  13,
+  "a voucher pays for one order, and its rest for part of the next",
+  async ({ cluster, url, tab }) => {
+    const [id, page] = [await cluster.event(THEATRE), await tab()];
+    await cluster.call("POST", `/v1/events/${id}/books/transfers`, {
+      kind: "voucher_sold",
+      amount: "100",
+      code: "GIFT-ABCD-EFGH",
+      reference: "v",
+    });
+    for (const expected of [[], ["charge 64.00"]]) {
+      await page.goto(url(`/e/${id}/tickets?quantity=1`));
+      await go(page);
+      await page.click("details:has([name=code]) summary");
+      await page.fill("[name=code]", "gift abcd efgh");
+      await page.press("[name=code]", "Enter");
+      await page.locator("#pay", { hasNotText: "82.00" }).waitFor();
+      await page.fill("[name=name]", "Ada Lovelace");
+      await page.fill("[name=email]", "ada@example.org");
+      await moves(cluster, expected, () => page.click("#pay").then(() => expected.length && pay(page)));
+      assert.deepEqual(await valid(cluster, id, await codes(page)), [true]);
+    }
+  },
+  { languages: ["en"] },
+);
 
 const OTHER_KINDS = {
   slot: {
@@ -331,7 +424,12 @@ const OTHER_KINDS = {
       prices: "config/prices/museum.toml",
       policy: 'time_zone = "Europe/Berlin"\nslots = { early = "5 days", lasts = "30 min" }',
     },
-    time: "14:00", tickets: ["Entry, Adult"], filter: ["day", day(3)], choice: /^11:00/, due: "0.00", shown: `${day(3)} 11:00`,
+    time: "14:00",
+    tickets: ["Entry, Adult"],
+    filter: ["day", day(3)],
+    choice: /^11:00/,
+    due: "0.00",
+    shown: `${day(3)} 11:00`,
   },
   pass: {
     event: {
@@ -340,75 +438,118 @@ const OTHER_KINDS = {
       policy: `pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
         addition = [{ section = "Camping", with = ["Friday", "Weekend"] }]`,
     },
-    tickets: ["Friday, Adult", "Camping, Adult"], choice: /^Weekend/, due: "100.00", shown: "Weekend",
+    tickets: ["Friday, Adult", "Camping, Adult"],
+    choice: /^Weekend/,
+    due: "100.00",
+    shown: "Weekend",
   },
   trip: {
-    event: { name: "Train with exchanges", plan: "config/plans/railway.toml", prices: "config/prices/railway.toml", policy: "config/policies/railway.toml", starts: `"${day(9)} 06:24"` },
-    query: "?from=Kassel&to=Frankfurt", tickets: ["Second, Adult"], filter: ["to", "Mannheim"], choice: /Second/, due: "12.00", shown: "Kassel → Mannheim · Coach 2, row 1, seat 1", hasQueue: true,
+    event: {
+      name: "Train with exchanges",
+      plan: "config/plans/railway.toml",
+      prices: "config/prices/railway.toml",
+      policy: "config/policies/railway.toml",
+      starts: `"${day(9)} 06:24"`,
+    },
+    query: "?from=Kassel&to=Frankfurt",
+    tickets: ["Second, Adult"],
+    filter: ["to", "Mannheim"],
+    choice: /Second/,
+    due: "12.00",
+    shown: "Kassel → Mannheim · Coach 2, row 1, seat 1",
+    hasQueue: true,
   },
 };
 
-for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown, hasQueue }] of Object.entries(OTHER_KINDS)) {
-  check(13, `a ${kind} is exchanged for another`, async ({ cluster, url, tab }) => {
-    const [id, page] = [await (hasQueue ? withQueue(cluster, event) : cluster.event(event)), await tab()];
-    if (hasQueue) await join(page, url(`/e/${id}`)).then(() => waits(page, url(`/e/${id}/tickets`), false));
-    await page.goto(url(`/e/${id}/tickets${query}`));
-    if (time) await Promise.all([page.waitForEvent("load"), press(page, time)]);
-    for (const name of tickets) await page.getByRole("spinbutton", { name, exact: true }).fill("1");
+for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown, hasQueue }] of Object.entries(
+  OTHER_KINDS,
+)) {
+  check(
+    13,
+    `a ${kind} is exchanged for another`,
+    async ({ cluster, url, tab }) => {
+      const [id, page] = [await (hasQueue ? withQueue(cluster, event) : cluster.event(event)), await tab()];
+      if (hasQueue) await join(page, url(`/e/${id}`)).then(() => waits(page, url(`/e/${id}/tickets`), false));
+      await page.goto(url(`/e/${id}/tickets${query}`));
+      if (time) await Promise.all([page.waitForEvent("load"), press(page, time)]);
+      for (const name of tickets) await page.getByRole("spinbutton", { name, exact: true }).fill("1");
+      await go(page);
+      await checkOut(page);
+      await pay(page);
+      const old = await codes(page);
+      await page.goto(`${page.url().split("?")[0]}/exchange?${tickets.map((_, at) => `ticket=${at + 1}`).join("&")}`);
+      if (filter)
+        await Promise.all([page.waitForEvent("load"), page.selectOption(`select[name=${filter[0]}]`, filter[1])]);
+      await page.getByRole("radio", { name: choice }).first().check();
+      await inspect(page, `exchange-${kind}`);
+      await go(page);
+      await quotes(page, due);
+      await page.getByText(shown).waitFor();
+      const expected = Number(due) ? [`charge ${due}`] : [];
+      await moves(cluster, expected, () => page.click("#confirm").then(() => expected.length && pay(page)));
+      assert.deepEqual(
+        await valid(cluster, id, [...old, ...(await codes(page))]),
+        [false, true].flatMap((is) => tickets.map(() => is)),
+      );
+    },
+    { languages: ["en"] },
+  );
+}
+
+check(
+  13,
+  "a pass is not returned without its add-on",
+  async ({ cluster, url, tab, text }) => {
+    const [plan, prices, policy] = ["plans", "prices", "policies"].map(
+      (directory) => `config/${directory}/festival.toml`,
+    );
+    const page = await tab();
+    await page.goto(url(`/e/${await cluster.event({ plan, prices, policy })}/tickets`));
+    await page.getByRole("spinbutton").first().fill("1");
+    await page.getByRole("spinbutton").last().fill("1");
+    await go(page);
+    await checkOut(page);
+    await pay(page);
+    await page.goto(`${page.url().split("?")[0]}/return?ticket=1`);
+    await page.getByText(text("after.add_on_alone")).waitFor();
+  },
+  { languages: ["en"] },
+);
+
+check(
+  13,
+  "a season ticket is returned as a whole",
+  async ({ cluster, url, tab, text }) => {
+    const [id] = await cluster.apply(
+      cluster.write(`name = "Spring concerts"
+    plan = "${source("config/plans/theatre.json")}"
+    prices = "${source("config/prices/season.toml")}"
+    open = true
+    season = [{ name = "Bach", starts_at = "${day(20)}T18:30:00Z" }, { name = "Ravel", starts_at = "${day(30)}T18:30:00Z" }]`),
+    );
+    const page = await tab();
+    await page.goto(url(`/e/${id}/season`));
     await go(page);
     await checkOut(page);
     await pay(page);
     const old = await codes(page);
-    await page.goto(`${page.url().split("?")[0]}/exchange?${tickets.map((_, at) => `ticket=${at + 1}`).join("&")}`);
-    if (filter) await Promise.all([page.waitForEvent("load"), page.selectOption(`select[name=${filter[0]}]`, filter[1])]);
-    await page.getByRole("radio", { name: choice }).first().check();
-    await inspect(page, `exchange-${kind}`);
-    await go(page);
-    await quotes(page, due);
-    await page.getByText(shown).waitFor();
-    const expected = Number(due) ? [`charge ${due}`] : [];
-    await moves(cluster, expected, () => page.click("#confirm").then(() => expected.length && pay(page)));
-    assert.deepEqual(await valid(cluster, id, [...old, ...(await codes(page))]), [false, true].flatMap((is) => tickets.map(() => is)));
-  }, { languages: ["en"] });
-}
-
-check(13, "a pass is not returned without its add-on", async ({ cluster, url, tab, text }) => {
-  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/festival.toml`);
-  const page = await tab();
-  await page.goto(url(`/e/${await cluster.event({ plan, prices, policy })}/tickets`));
-  await page.getByRole("spinbutton").first().fill("1");
-  await page.getByRole("spinbutton").last().fill("1");
-  await go(page);
-  await checkOut(page);
-  await pay(page);
-  await page.goto(`${page.url().split("?")[0]}/return?ticket=1`);
-  await page.getByText(text("after.add_on_alone")).waitFor();
-}, { languages: ["en"] });
-
-check(13, "a season ticket is returned as a whole", async ({ cluster, url, tab, text }) => {
-  const [id] = await cluster.apply(cluster.write(`name = "Spring concerts"
-    plan = "${source("config/plans/theatre.json")}"
-    prices = "${source("config/prices/season.toml")}"
-    open = true
-    season = [{ name = "Bach", starts_at = "${day(20)}T18:30:00Z" }, { name = "Ravel", starts_at = "${day(30)}T18:30:00Z" }]`));
-  const page = await tab();
-  await page.goto(url(`/e/${id}/season`));
-  await go(page);
-  await checkOut(page);
-  await pay(page);
-  const old = await codes(page);
-  for (const [path, warning] of [["/give", "after.give.season"], ["/invoice", "orders.invoice.season"]]) {
-    await go(page, `a[href*='${path}']`);
-    await page.getByText(text(warning)).waitFor();
-    await page.goBack();
-  }
-  await go(page, "a[href$='/return']");
-  await quotes(page, "90.00");
-  await inspect(page, "return-season");
-  await goodwill(cluster, id, "10.00");
-  await go(page, "#confirm");
-  await page.getByText(text("after.refund_changed")).waitFor();
-  await quotes(page, "80.00");
-  await moves(cluster, ["refund 80.00"], () => send(page).then(() => confirm(page, "returned")));
-  assert.deepEqual(await valid(cluster, id, old), [false]);
-}, { languages: ["en"] });
+    for (const [path, warning] of [
+      ["/give", "after.give.season"],
+      ["/invoice", "orders.invoice.season"],
+    ]) {
+      await go(page, `a[href*='${path}']`);
+      await page.getByText(text(warning)).waitFor();
+      await page.goBack();
+    }
+    await go(page, "a[href$='/return']");
+    await quotes(page, "90.00");
+    await inspect(page, "return-season");
+    await goodwill(cluster, id, "10.00");
+    await go(page, "#confirm");
+    await page.getByText(text("after.refund_changed")).waitFor();
+    await quotes(page, "80.00");
+    await moves(cluster, ["refund 80.00"], () => send(page).then(() => confirm(page, "returned")));
+    assert.deepEqual(await valid(cluster, id, old), [false]);
+  },
+  { languages: ["en"] },
+);

@@ -19,7 +19,9 @@ const seats = (page) => page.locator("#tickets ul").first().locator("b").allInne
 
 /** Returns the number of the provider's transactions of one kind. */
 async function transactions({ provider }, kind) {
-  const statement = await fetch(`${provider.url}/v1/statement`, { headers: { authorization: `Bearer ${provider.secret}` } });
+  const statement = await fetch(`${provider.url}/v1/statement`, {
+    headers: { authorization: `Bearer ${provider.secret}` },
+  });
   return (await statement.text()).split(`,${kind},`).length - 1;
 }
 
@@ -40,14 +42,24 @@ async function watchSeats(t, cluster, id) {
   const { key } = await cluster.call("POST", "/v1/keys", { partner_id: 60000 });
   const session = connect(`http://${cluster.nodes[0].partners}`);
   t.after(() => session.destroy());
-  const stream = session.request({ ":method": "POST", ":path": "/onsale.channel.v1.SeatsService/WatchSeats", "content-type": "application/grpc", te: "trailers", authorization: `Bearer ${key}` });
+  const stream = session.request({
+    ":method": "POST",
+    ":path": "/onsale.channel.v1.SeatsService/WatchSeats",
+    "content-type": "application/grpc",
+    te: "trailers",
+    authorization: `Bearer ${key}`,
+  });
   const varint = (n) => (n < 128 ? [n] : [128 + (n % 128), ...varint(Math.floor(n / 128))]);
   const request = [8, ...varint(id)];
   stream.end(Buffer.from([0, 0, 0, 0, request.length, ...request]));
   const counts = { freed: 0, held: 0, sold: 0 };
   let rest = Buffer.alloc(0);
   stream.on("data", (chunk) => {
-    for (rest = Buffer.concat([rest, chunk]); rest.length >= 5 && rest.length >= 5 + rest.readUInt32BE(1); rest = rest.subarray(5 + rest.readUInt32BE(1))) {
+    for (
+      rest = Buffer.concat([rest, chunk]);
+      rest.length >= 5 && rest.length >= 5 + rest.readUInt32BE(1);
+      rest = rest.subarray(5 + rest.readUInt32BE(1))
+    ) {
       for (const [, bytes] of decode(rest.subarray(5, 5 + rest.readUInt32BE(1))).filter(([field]) => field === 2)) {
         const change = new Map(decode(bytes));
         counts[Object.keys(counts)[change.get(7) - 1]] += change.get(5);
@@ -60,7 +72,10 @@ async function watchSeats(t, cluster, id) {
 
 /** Returns a function that sends what a button would send now, and resolves to the redirect. */
 async function record(page, button) {
-  const [action, data] = await page.$eval(button, (it) => [it.form.action, String(new URLSearchParams(new FormData(it.form, it)))]);
+  const [action, data] = await page.$eval(button, (it) => [
+    it.form.action,
+    String(new URLSearchParams(new FormData(it.form, it))),
+  ]);
   const headers = { origin: new URL(action).origin, "content-type": "application/x-www-form-urlencoded" };
   return async () => {
     const response = await page.request.post(action, { data, headers, maxRedirects: 0 });
@@ -126,7 +141,11 @@ check(6, "changing the basket frees no seat and loses no input", async ({ t, clu
   await page.click("#pay");
   await page.waitForSelector("[name=address][aria-invalid=true]");
   await page.waitForLoadState();
-  assert.equal(await page.evaluate(() => getComputedStyle(document.documentElement).scrollPaddingTop), "144px", "focused fields clear the timer");
+  assert.equal(
+    await page.evaluate(() => getComputedStyle(document.documentElement).scrollPaddingTop),
+    "144px",
+    "focused fields clear the timer",
+  );
   // axe counts a control that has scrolled halfway under the timer as too small.
   await page.evaluate(() => scrollTo(0, 0));
   await inspect(page, "checkout");
@@ -136,80 +155,112 @@ check(6, "changing the basket frees no seat and loses no input", async ({ t, clu
   await pay(page);
   await until("the seats are sold", () => seen.sold === 3);
   assert.deepEqual(seen, { freed: 0, held: 3, sold: 3 });
-  await until("the tickets are posted", () => cluster.messages("paper").some(({ all }) => all.includes("李雷") && all.includes(`1 Basket Road, ${language}`)));
+  await until("the tickets are posted", () =>
+    cluster.messages("paper").some(({ all }) => all.includes("李雷") && all.includes(`1 Basket Road, ${language}`)),
+  );
 });
 
-check(6, "a real-name basket needs documents, and survives a cancelled payment", async ({ cluster, url, tab, text }) => {
-  const id = await cluster.event({ prices });
-  await cluster.ctl("privacy", "set", id, "--real-names", true);
-  const page = await tab();
-  await hold(page, url(`/e/${id}/tickets`), 3);
-  const fields = { name: "Ada", email: "ada@example.org", holder1: "Ada", document1: "X 123", holder2: "Bob", document2: "--" };
-  for (const [name, value] of Object.entries(fields)) await page.fill(`[name=${name}]`, value);
-  await page.click("[name=remove][value='0']");
-  await costs(page, 84);
-  await page.click("#pay");
-  await page.fill("[name=document1][aria-invalid=true]", "X456");
-  await inspect(page, "checkout-names");
-  await page.click("#pay");
-  await page.click("button[value=give-up]");
-  await page.getByText(text("checkout.not_paid")).waitFor();
-  await page.click("#pay");
-  await pay(page);
-  await page.locator("article.ticket", { hasText: "Bob" }).waitFor();
-});
+check(
+  6,
+  "a real-name basket needs documents, and survives a cancelled payment",
+  async ({ cluster, url, tab, text }) => {
+    const id = await cluster.event({ prices });
+    await cluster.ctl("privacy", "set", id, "--real-names", true);
+    const page = await tab();
+    await hold(page, url(`/e/${id}/tickets`), 3);
+    const fields = {
+      name: "Ada",
+      email: "ada@example.org",
+      holder1: "Ada",
+      document1: "X 123",
+      holder2: "Bob",
+      document2: "--",
+    };
+    for (const [name, value] of Object.entries(fields)) await page.fill(`[name=${name}]`, value);
+    await page.click("[name=remove][value='0']");
+    await costs(page, 84);
+    await page.click("#pay");
+    await page.fill("[name=document1][aria-invalid=true]", "X456");
+    await inspect(page, "checkout-names");
+    await page.click("#pay");
+    await page.click("button[value=give-up]");
+    await page.getByText(text("checkout.not_paid")).waitFor();
+    await page.click("#pay");
+    await pay(page);
+    await page.locator("article.ticket", { hasText: "Bob" }).waitFor();
+  },
+);
 
-check(6, "a season's basket leads back to its picker, and reports a lost connection", async ({ cluster, url, tab, text, language }) => {
-  const [id] = await cluster.apply(cluster.write(`name = "Spring concerts (${language})"
+check(
+  6,
+  "a season's basket leads back to its picker, and reports a lost connection",
+  async ({ cluster, url, tab, text, language }) => {
+    const [id] = await cluster.apply(
+      cluster.write(`name = "Spring concerts (${language})"
     plan = "${source("config/plans/theatre.json")}"
     prices = "${cluster.write(prices)}"
     open = true
-    season = [{ name = "Bach", starts_at = "${soon(20 * 86400)}" }, { name = "Ravel", starts_at = "${soon(30 * 86400)}" }]`));
-  const page = await tab();
-  await page.goto(url(`/e/${id}/season?n.adult=2&n.child=1`));
-  await page.click("#continue");
-  await costs(page, 212);
-  const chosen = await seats(page);
-  await inspect(page, "checkout-season");
-  await page.context().setOffline(true);
-  await page.click("#extend");
-  await page.getByText(text("checkout.not_sent")).waitFor();
-  await page.context().setOffline(false);
-  await page.click("#choose-again");
-  await page.click("#continue");
-  await costs(page, 212);
-  assert.deepEqual(await seats(page), chosen);
-});
+    season = [{ name = "Bach", starts_at = "${soon(20 * 86400)}" }, { name = "Ravel", starts_at = "${soon(30 * 86400)}" }]`),
+    );
+    const page = await tab();
+    await page.goto(url(`/e/${id}/season?n.adult=2&n.child=1`));
+    await page.click("#continue");
+    await costs(page, 212);
+    const chosen = await seats(page);
+    await inspect(page, "checkout-season");
+    await page.context().setOffline(true);
+    await page.click("#extend");
+    await page.getByText(text("checkout.not_sent")).waitFor();
+    await page.context().setOffline(false);
+    await page.click("#choose-again");
+    await page.click("#continue");
+    await costs(page, 212);
+    assert.deepEqual(await seats(page), chosen);
+  },
+);
 
-check(6, "one client holds only a few unpaid tickets", async ({ cluster, url, tab, text }) => {
-  const picker = url(`/e/${await cluster.event({ prices })}/tickets`);
-  const page = await tab();
-  let basket;
-  for (let baskets = 0; baskets < 3; baskets++) {
+check(
+  6,
+  "one client holds only a few unpaid tickets",
+  async ({ cluster, url, tab, text }) => {
+    const picker = url(`/e/${await cluster.event({ prices })}/tickets`);
+    const page = await tab();
+    let basket;
+    for (let baskets = 0; baskets < 3; baskets++) {
+      await hold(page, picker, 9);
+      basket = page.url();
+      await page.context().clearCookies();
+    }
+    await page.goto(`${picker}?quantity=9`);
+    await page.click("#continue");
+    await page.getByText(text("checkout.too_many_baskets")).waitFor();
+    await page.goto(basket);
+    await checkOut(page);
+    await pay(page);
     await hold(page, picker, 9);
-    basket = page.url();
-    await page.context().clearCookies();
-  }
-  await page.goto(`${picker}?quantity=9`);
-  await page.click("#continue");
-  await page.getByText(text("checkout.too_many_baskets")).waitFor();
-  await page.goto(basket);
-  await checkOut(page);
-  await pay(page);
-  await hold(page, picker, 9);
-}, { cluster: { shop: "" }, languages: ["en"] });
+  },
+  { cluster: { shop: "" }, languages: ["en"] },
+);
 
-check(6, "one client gets only a part of a small free hall", async ({ cluster, url, tab }) => {
-  const id = await cluster.event({ plan: '[[section]]\nname = "Hall"\nrows = 3\nseats = 10', prices: 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Hall = 0 }' });
-  const page = await tab();
-  for (const outcome of ["article.ticket", "#notices [role=alert]"]) {
-    await hold(page, url(`/e/${id}/tickets`), 10);
-    await page.fill("[name=name]", "Ada");
-    await page.fill("[name=email]", "ada@example.org");
-    await page.click("#pay");
-    await page.waitForSelector(outcome);
-  }
-}, { cluster: { shop: "" }, languages: ["en"] });
+check(
+  6,
+  "one client gets only a part of a small free hall",
+  async ({ cluster, url, tab }) => {
+    const id = await cluster.event({
+      plan: '[[section]]\nname = "Hall"\nrows = 3\nseats = 10',
+      prices: 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Hall = 0 }',
+    });
+    const page = await tab();
+    for (const outcome of ["article.ticket", "#notices [role=alert]"]) {
+      await hold(page, url(`/e/${id}/tickets`), 10);
+      await page.fill("[name=name]", "Ada");
+      await page.fill("[name=email]", "ada@example.org");
+      await page.click("#pay");
+      await page.waitForSelector(outcome);
+    }
+  },
+  { cluster: { shop: "" }, languages: ["en"] },
+);
 
 check(6, "a refusal keeps the buyer's choices, and new terms need consent", async ({ cluster, url, tab, text }) => {
   const id = await cluster.event({ policy: 'post = ["mail", "paper"]' });
@@ -233,7 +284,10 @@ check(6, "a refusal keeps the buyer's choices, and new terms need consent", asyn
 
   await page.goto(url(`/e/${id}/tickets?wheelchair=1`));
   await page.click("#continue");
-  await page.locator("#tickets li", { hasText: text("seats.wheelchair") }).locator("[name=remove]").click();
+  await page
+    .locator("#tickets li", { hasText: text("seats.wheelchair") })
+    .locator("[name=remove]")
+    .click();
   await page.getByText(text("checkout.companion_first")).waitFor();
   await page.fill("[name=name]", "Ada");
   await page.fill("[name=email]", "ada@example.org");
@@ -243,20 +297,25 @@ check(6, "a refusal keeps the buyer's choices, and new terms need consent", asyn
   await checkOut(page);
 });
 
-check(6, "a buyer whose provider is down starts again with the same details", async ({ cluster, url, tab, text }) => {
-  const page = await tab();
-  await hold(page, url(`/e/${await cluster.event({ prices })}/tickets`));
-  await checkOut(page, { name: "Ada" });
-  await cluster.provider.kill();
-  await page.goBack();
-  await page.waitForSelector("#resume");
-  await page.click("#release");
-  await page.getByText(text("checkout.cancelled_hint")).waitFor();
-  await page.click("#again");
-  await page.waitForFunction(() => document.querySelector("[name=name]")?.value === "Ada");
-  await page.goto(url("/orders"));
-  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
-}, { cluster: {}, languages: ["en"] });
+check(
+  6,
+  "a buyer whose provider is down starts again with the same details",
+  async ({ cluster, url, tab, text }) => {
+    const page = await tab();
+    await hold(page, url(`/e/${await cluster.event({ prices })}/tickets`));
+    await checkOut(page, { name: "Ada" });
+    await cluster.provider.kill();
+    await page.goBack();
+    await page.waitForSelector("#resume");
+    await page.click("#release");
+    await page.getByText(text("checkout.cancelled_hint")).waitFor();
+    await page.click("#again");
+    await page.waitForFunction(() => document.querySelector("[name=name]")?.value === "Ada");
+    await page.goto(url("/orders"));
+    assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+  },
+  { cluster: {}, languages: ["en"] },
+);
 
 check(7, "impatience leaves one hold, one order and one charge", async ({ t, cluster, url, tab }) => {
   const id = await cluster.event({ prices });
@@ -288,29 +347,35 @@ check(7, "impatience leaves one hold, one order and one charge", async ({ t, clu
   await pay(page);
   await tabs[1].click("#pay");
   await tabs[1].waitForURL(page.url());
-  for (const link of [basket, ...(await twice([...holds, ...payments]))]) assert.equal((await page.request.get(link)).url(), page.url());
+  for (const link of [basket, ...(await twice([...holds, ...payments]))])
+    assert.equal((await page.request.get(link)).url(), page.url());
   await until("the seats are sold", () => seen.sold === 2);
   assert.deepEqual(seen, { freed: 0, held: 2, sold: 2 });
   assert.equal(await transactions(cluster, "charge"), charges + 1);
 });
 
-check(8, "a buyer who pays and vanishes gets the tickets by email", async ({ cluster, url, tab }) => {
-  const id = await cluster.event({ prices, starts: `${new Date().getFullYear() + 2}-02-01T18:30:00Z` });
-  const [page, shop] = [await tab(), await cluster.instance()];
-  await hold(page, url(`/e/${id}/tickets`, shop.url));
-  await checkOut(page, { email: "gone@example.org" });
-  const provider = page.url();
-  await page.close();
-  await shop.kill();
-  await fetch(provider, { method: "POST", body: "do=pay", redirect: "manual" });
-  await shop.start();
-  const email = await cluster.email("gone@example.org");
-  assert.match(email.data.text, /19:30/);
-  assert.match(email.data.text, /The playhouse/);
-  const other = await tab();
-  await other.goto(email.links.find((link) => link.includes("/o/")));
-  assert.ok(await cluster.accepts(id, await scan(other.locator("article.ticket .qr").first())));
-}, { cluster: { webhooks: false } });
+check(
+  8,
+  "a buyer who pays and vanishes gets the tickets by email",
+  async ({ cluster, url, tab }) => {
+    const id = await cluster.event({ prices, starts: `${new Date().getFullYear() + 2}-02-01T18:30:00Z` });
+    const [page, shop] = [await tab(), await cluster.instance()];
+    await hold(page, url(`/e/${id}/tickets`, shop.url));
+    await checkOut(page, { email: "gone@example.org" });
+    const provider = page.url();
+    await page.close();
+    await shop.kill();
+    await fetch(provider, { method: "POST", body: "do=pay", redirect: "manual" });
+    await shop.start();
+    const email = await cluster.email("gone@example.org");
+    assert.match(email.data.text, /19:30/);
+    assert.match(email.data.text, /The playhouse/);
+    const other = await tab();
+    await other.goto(email.links.find((link) => link.includes("/o/")));
+    assert.ok(await cluster.accepts(id, await scan(other.locator("article.ticket .qr").first())));
+  },
+  { cluster: { webhooks: false } },
+);
 
 check(8, "an invited buyer who pays and vanishes completes the group", async ({ cluster, url, tab }) => {
   const id = await cluster.event({ prices, policy: 'groups = { types = "adult", buyers = 2, within = "48 h" }' });
@@ -363,28 +428,38 @@ check(9, "after expiry one click takes the same seats", async ({ cluster, url, t
   assert.deepEqual(await seats(page), chosen);
 });
 
-check(9, "money that comes after a release is shown as refunded", async ({ cluster, url, tab, text }) => {
-  const { provider } = cluster;
-  const setDown = (is_down) => fetch(`${provider.url}/v1/switches`, { method: "PUT", headers: { authorization: `Bearer ${provider.secret}`, "content-type": "application/json" }, body: JSON.stringify({ is_down }) });
-  const page = await tab();
-  await hold(page, url(`/e/${await cluster.event({ prices })}/tickets`));
-  await checkOut(page);
-  const basket = new URL(page.url()).searchParams.get("back");
-  const other = await page.context().newPage();
-  await other.goto(basket);
-  await inspect(other, "checkout-checking");
-  // The node cannot close the provider's page now.
-  await setDown(true);
-  await other.click("main summary");
-  await other.click("#release");
-  await other.waitForSelector("[data-wait=settling]");
-  await page.click("button[value=pay]");
-  await page.waitForURL(/\/c\//);
-  await setDown(false);
-  // A restarted node asks the provider at once, not after 30 seconds.
-  await cluster.nodes[0].kill();
-  await cluster.nodes[0].start();
-  await page.getByText(text("checkout.refunded", { amount: "84.00 EUR" })).waitFor();
-  assert.equal(await transactions(cluster, "refund"), 1);
-  await inspect(page, "checkout-refunded");
-}, { cluster: {} });
+check(
+  9,
+  "money that comes after a release is shown as refunded",
+  async ({ cluster, url, tab, text }) => {
+    const { provider } = cluster;
+    const setDown = (is_down) =>
+      fetch(`${provider.url}/v1/switches`, {
+        method: "PUT",
+        headers: { authorization: `Bearer ${provider.secret}`, "content-type": "application/json" },
+        body: JSON.stringify({ is_down }),
+      });
+    const page = await tab();
+    await hold(page, url(`/e/${await cluster.event({ prices })}/tickets`));
+    await checkOut(page);
+    const basket = new URL(page.url()).searchParams.get("back");
+    const other = await page.context().newPage();
+    await other.goto(basket);
+    await inspect(other, "checkout-checking");
+    // The node cannot close the provider's page now.
+    await setDown(true);
+    await other.click("main summary");
+    await other.click("#release");
+    await other.waitForSelector("[data-wait=settling]");
+    await page.click("button[value=pay]");
+    await page.waitForURL(/\/c\//);
+    await setDown(false);
+    // A restarted node asks the provider at once, not after 30 seconds.
+    await cluster.nodes[0].kill();
+    await cluster.nodes[0].start();
+    await page.getByText(text("checkout.refunded", { amount: "84.00 EUR" })).waitFor();
+    assert.equal(await transactions(cluster, "refund"), 1);
+    await inspect(page, "checkout-refunded");
+  },
+  { cluster: {} },
+);

@@ -31,13 +31,19 @@ class Program {
   }
 
   async start() {
-    const child = (this.child = spawn(process.env.ONSALE, this.args, { cwd: this.directory, env: { ...process.env, ...this.env } }));
+    const child = (this.child = spawn(process.env.ONSALE, this.args, {
+      cwd: this.directory,
+      env: { ...process.env, ...this.env },
+    }));
     running.add(child);
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (this.output += text));
     this.ended = once(child, "close");
     await until(`${this.probe} responds`, () => {
       if (child.exitCode !== null) throw new Error(`onsale ${this.args[0]} has ended: ${this.output}`);
-      return fetch(this.probe).then((response) => response.status < 500, () => false);
+      return fetch(this.probe).then(
+        (response) => response.status < 500,
+        () => false,
+      );
     });
     return this;
   }
@@ -65,29 +71,47 @@ export class Cluster {
     const cluster = new Cluster();
     const [provider, ...free] = await freeAddresses(1 + 4 * nodes);
     const addresses = each(nodes, (at) => free.slice(4 * at, 4 * at + 4));
-    const identities = addresses.map(([peer, partner, http], at) => `id = ${at + 1}\npeer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"\n`);
+    const identities = addresses.map(
+      ([peer, partner, http], at) =>
+        `id = ${at + 1}\npeer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"\n`,
+    );
     const founders = nodes > 1 ? identities.map((identity) => `[[cluster.founders]]\n${identity}`) : [];
     const destinations = ["mail", "paper"].map((name) => {
       mkdirSync(join(cluster.directory, name));
       return `[[post.destinations]]\nname = "${name}"\ncarries = "${name}"\nto = "file:${cluster.directory}/${name}"`;
     });
     cluster.nodes = addresses.map(([, partners, http, storefront], at) => {
-      const file = cluster.write([
-        `[node]\ndata_dir = "data-${at + 1}"\n${identities[at]}`,
-        `[http]\noperator_key = "${OPERATOR_KEY}"`,
-        `[shop]\naddress = "${storefront}"\nsecrets = ["${SHOP_SECRET}"]\n${shop}`,
-        `[[payment.providers]]\nname = "sandbox"\npage = "http://${provider}"\naddress = "${provider}"\nsecret = "${PROVIDER_SECRET}"`,
-        ...destinations, ...founders, config,
-      ].join("\n"));
+      const file = cluster.write(
+        [
+          `[node]\ndata_dir = "data-${at + 1}"\n${identities[at]}`,
+          `[http]\noperator_key = "${OPERATOR_KEY}"`,
+          `[shop]\naddress = "${storefront}"\nsecrets = ["${SHOP_SECRET}"]\n${shop}`,
+          `[[payment.providers]]\nname = "sandbox"\npage = "http://${provider}"\naddress = "${provider}"\nsecret = "${PROVIDER_SECRET}"`,
+          ...destinations,
+          ...founders,
+          config,
+        ].join("\n"),
+      );
       const node = cluster.program(["serve", "--config", file], `http://${http}/readyz`);
       return Object.assign(node, { id: at + 1, url: `http://${http}`, partners, shop: `http://${storefront}` });
     });
-    const hooks = cluster.nodes.flatMap((node) => ["--webhook-url", `${node.url}/payments/${webhooks ? "sandbox" : "lost"}/webhook`]);
-    cluster.provider = cluster.program(["sandbox-pay", "--listen", provider, "--secret", PROVIDER_SECRET, ...hooks], `http://${provider}`);
+    const hooks = cluster.nodes.flatMap((node) => [
+      "--webhook-url",
+      `${node.url}/payments/${webhooks ? "sandbox" : "lost"}/webhook`,
+    ]);
+    cluster.provider = cluster.program(
+      ["sandbox-pay", "--listen", provider, "--secret", PROVIDER_SECRET, ...hooks],
+      `http://${provider}`,
+    );
     Object.assign(cluster.provider, { url: `http://${provider}`, secret: PROVIDER_SECRET });
     cluster.shop = cluster.nodes[0].shop;
     await Promise.all(cluster.programs.map((program) => program.start()));
-    await until("the shop responds", () => fetch(`${cluster.shop}/healthz`).then((response) => response.ok, () => false));
+    await until("the shop responds", () =>
+      fetch(`${cluster.shop}/healthz`).then(
+        (response) => response.ok,
+        () => false,
+      ),
+    );
     return cluster;
   }
 
@@ -100,10 +124,25 @@ export class Cluster {
   async instance({ publicUrl, shop = "limit_factor = 0" } = {}) {
     const [address] = await freeAddresses(1);
     const url = `http://${address}`;
-    this.shopKey ??= /onsale_[0-9a-f]{8}_[0-9a-f]{32}/.exec(await this.ctl("--json", "keys", "add", "--partner", SHOP_PARTNER))[0];
+    this.shopKey ??= /onsale_[0-9a-f]{8}_[0-9a-f]{32}/.exec(
+      await this.ctl("--json", "keys", "add", "--partner", SHOP_PARTNER),
+    )[0];
     const nodes = this.nodes.map((node) => node.partners).join();
-    const args = ["shop", "--nodes", nodes, "--listen", address, "--public-url", publicUrl ?? url, "--config", this.write(`[shop]\n${shop}`)];
-    const instance = this.program(args, `${url}/healthz`, { ONSALE_SHOP_KEY: this.shopKey, ONSALE_SHOP_SECRETS: SHOP_SECRET });
+    const args = [
+      "shop",
+      "--nodes",
+      nodes,
+      "--listen",
+      address,
+      "--public-url",
+      publicUrl ?? url,
+      "--config",
+      this.write(`[shop]\n${shop}`),
+    ];
+    const instance = this.program(args, `${url}/healthz`, {
+      ONSALE_SHOP_KEY: this.shopKey,
+      ONSALE_SHOP_SECRETS: SHOP_SECRET,
+    });
     return Object.assign(await instance.start(), { url });
   }
 
@@ -125,7 +164,11 @@ export class Cluster {
 
   fetch(method, path, body) {
     const isRaw = typeof body === "string" || body instanceof Uint8Array;
-    return fetch(this.url + path, { method, headers: { authorization: `Bearer ${OPERATOR_KEY}` }, body: isRaw ? body : JSON.stringify(body) });
+    return fetch(this.url + path, {
+      method,
+      headers: { authorization: `Bearer ${OPERATOR_KEY}` },
+      body: isRaw ? body : JSON.stringify(body),
+    });
   }
 
   /** Calls the HTTP API as an operator, and expects success. */
@@ -150,31 +193,59 @@ export class Cluster {
   }
 
   /** Creates a published event, and returns its ID. `plan`, `prices` and `policy` are TOML texts or paths below `config/`. */
-  async event({ name = "Evening", plan = "config/plans/theatre.json", prices = "config/prices/theatre.toml", policy, starts = `${soon((90 + this.dates++) * 86400).slice(0, 10)}T18:30:00Z`, open = true, top = "", tables = "", listing = {} } = {}) {
+  async event({
+    name = "Evening",
+    plan = "config/plans/theatre.json",
+    prices = "config/prices/theatre.toml",
+    policy,
+    starts = `${soon((90 + this.dates++) * 86400).slice(0, 10)}T18:30:00Z`,
+    open = true,
+    top = "",
+    tables = "",
+    listing = {},
+  } = {}) {
     const parts = Object.entries({ plan, prices, policy }).filter(([, given]) => given);
-    const [id] = await this.apply(this.write([
-      `name = ${JSON.stringify(name)}\nvenue = "The playhouse"\ntime_zone = "Europe/Berlin"\nanother = true\nstarts_at = ${starts}\nopen = ${open}`,
-      ...parts.map(([part, given]) => `${part} = "${given.startsWith("config/") ? source(given) : this.write(given)}"`),
-      top, tables,
-    ].join("\n")));
-    await this.call("PUT", `/v1/events/${id}/listing`, { kind: "theatre", city: "Berlin", zone: "Europe/Berlin", ...listing });
+    const [id] = await this.apply(
+      this.write(
+        [
+          `name = ${JSON.stringify(name)}\nvenue = "The playhouse"\ntime_zone = "Europe/Berlin"\nanother = true\nstarts_at = ${starts}\nopen = ${open}`,
+          ...parts.map(
+            ([part, given]) => `${part} = "${given.startsWith("config/") ? source(given) : this.write(given)}"`,
+          ),
+          top,
+          tables,
+        ].join("\n"),
+      ),
+    );
+    await this.call("PUT", `/v1/events/${id}/listing`, {
+      kind: "theatre",
+      city: "Berlin",
+      zone: "Europe/Berlin",
+      ...listing,
+    });
     return id;
   }
 
   /** Returns the delivered messages, oldest first. `all` has every string of a message, and `links` its URLs. */
   messages(kind = "mail") {
     const strings = (value) => (value instanceof Object ? Object.values(value).flatMap(strings) : [String(value)]);
-    const files = readdirSync(join(this.directory, kind)).filter((name) => name.endsWith(".json")).map((name) => join(this.directory, kind, name));
-    return files.sort((a, b) => statSync(a).mtimeMs - statSync(b).mtimeMs).map((file) => {
-      const message = JSON.parse(readFileSync(file, "utf8"));
-      const all = strings(message).join("\n");
-      return { ...message, all, links: all.match(/http:\/\/127\.0\.0\.1[\w:/?=&%.-]*[\w-]/g) ?? [] };
-    });
+    const files = readdirSync(join(this.directory, kind))
+      .filter((name) => name.endsWith(".json"))
+      .map((name) => join(this.directory, kind, name));
+    return files
+      .sort((a, b) => statSync(a).mtimeMs - statSync(b).mtimeMs)
+      .map((file) => {
+        const message = JSON.parse(readFileSync(file, "utf8"));
+        const all = strings(message).join("\n");
+        return { ...message, all, links: all.match(/http:\/\/127\.0\.0\.1[\w:/?=&%.-]*[\w-]/g) ?? [] };
+      });
   }
 
   /** Waits for an email to an address, and returns the latest one that matches. */
   email(address, pattern = /./) {
-    return until(`an email to ${address} matches ${pattern}`, () => this.messages().findLast(({ all }) => all.includes(address) && pattern.test(all)));
+    return until(`an email to ${address} matches ${pattern}`, () =>
+      this.messages().findLast(({ all }) => all.includes(address) && pattern.test(all)),
+    );
   }
 
   /** Returns whether a ticket's code is valid. */

@@ -21,12 +21,20 @@ function packed(kind, event, visitor) {
 /** Returns a function that lets the first `count` simulated visitors join or leave. */
 export async function crowd(cluster, event) {
   const [key] = /onsale_[0-9a-f]{8}_[0-9a-f]{32}/.exec(await cluster.ctl("--json", "keys", "add", "--partner", 60000));
-  const headers = { ":method": "POST", ":path": "/onsale.channel.v1.SessionService/Session", "content-type": "application/grpc", te: "trailers", authorization: `Bearer ${key}` };
+  const headers = {
+    ":method": "POST",
+    ":path": "/onsale.channel.v1.SessionService/Session",
+    "content-type": "application/grpc",
+    te: "trailers",
+    authorization: `Bearer ${key}`,
+  };
   return async (kind, count) => {
     const connection = connect(`http://${cluster.nodes[0].partners}`);
     try {
       for (let first = 0; first < count; first += AT_ONCE) {
-        const calls = Buffer.concat(Array.from({ length: Math.min(AT_ONCE, count - first) }, (_, at) => packed(kind, event, first + at)));
+        const calls = Buffer.concat(
+          Array.from({ length: Math.min(AT_ONCE, count - first) }, (_, at) => packed(kind, event, first + at)),
+        );
         const frame = Buffer.concat([Buffer.alloc(5), Buffer.of(0x12, ...varint(calls.length)), calls]);
         frame.writeUInt32BE(frame.length - 5, 1);
         assert.ok((await connection.request(headers).end(frame).toArray()).length, "the session has no results");

@@ -14,8 +14,8 @@ import { Cluster, source } from "./cluster.mjs";
 export { each, freeAddresses, read, until } from "../console/node.mjs";
 export { Cluster, soon, source } from "./cluster.mjs";
 
-/** Unlike `import`, it looks in NODE_PATH. */
-export const require = createRequire(import.meta.url);
+/** Loads a package of `node/interfaces/package.json`. */
+export const require = createRequire(new URL("../../interfaces/", import.meta.url));
 
 const PHONE = { width: 360, height: 740 };
 const LOCALES = { en: "en-GB", zh: "zh-CN" };
@@ -39,21 +39,39 @@ function launch() {
 /** Serves a script or stylesheet from its source file, so that an edit needs no build. */
 function fromSources(route) {
   const name = route.request().url().split("/").at(-1);
-  const path = ["node/interfaces/shop/static", "node/interfaces/assets/map"].map((directory) => source(`${directory}/${name}`)).find(existsSync);
+  const path = ["node/interfaces/shop/static", "node/interfaces/assets/map"]
+    .map((directory) => source(`${directory}/${name}`))
+    .find(existsSync);
   return path ? route.fulfill({ path }) : route.fallback();
 }
 
 async function newTab(t, language, options = {}) {
-  const context = await (await (browser ??= launch())).newContext({ viewport: PHONE, locale: LOCALES[language], timezoneId: "America/New_York", reducedMotion: "reduce", ...options });
+  const context = await (
+    await (browser ??= launch())
+  ).newContext({
+    viewport: PHONE,
+    locale: LOCALES[language],
+    timezoneId: "America/New_York",
+    reducedMotion: "reduce",
+    ...options,
+  });
   const faults = [];
   if (options.javaScriptEnabled === false) withoutScripts.add(context);
   if (SOURCES) await context.route("**/a/*/*", fromSources);
   context.setDefaultTimeout(PATIENCE_MS);
   context.on("weberror", (error) => faults.push(error.error().stack));
-  context.on("console", (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()));
-  context.on("request", (request) => /^(data:|blob:|http:\/\/127\.0\.0\.1:)/.test(request.url()) || faults.push(`requests ${request.url()}`));
+  context.on(
+    "console",
+    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()),
+  );
+  context.on(
+    "request",
+    (request) =>
+      /^(data:|blob:|http:\/\/127\.0\.0\.1:)/.test(request.url()) || faults.push(`requests ${request.url()}`),
+  );
   t.after(async () => {
-    for (const page of t.passed ? [] : context.pages()) t.diagnostic(`${page.url()}\n${await page.innerText("body", { timeout: 2000 }).catch(String)}`);
+    for (const page of t.passed ? [] : context.pages())
+      t.diagnostic(`${page.url()}\n${await page.innerText("body", { timeout: 2000 }).catch(String)}`);
     await context.close();
     assert.deepEqual(faults, []);
   });
@@ -63,11 +81,15 @@ async function newTab(t, language, options = {}) {
 /** Returns a text of the shop. If a placeholder has no value, it returns a pattern instead. */
 function translate(language, key, values = {}) {
   const [file, ...path] = key.replace(/^refusal\./, "core.refusal.").split(".");
-  const table = require("smol-toml").parse(readFileSync(source(`node/interfaces/shop/text/${language}/${file}.toml`), "utf8"));
+  const table = require("smol-toml").parse(
+    readFileSync(source(`node/interfaces/shop/text/${language}/${file}.toml`), "utf8"),
+  );
   const text = path.reduce((within, name) => within?.[name], table);
   assert.equal(typeof text, "string", `there is no text ${key}`);
   const parts = text.replace(/\{(\w+)\}/g, (placeholder, name) => values[name] ?? placeholder).split(/\{\w+\}/);
-  return parts.length === 1 ? parts[0] : new RegExp(parts.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join(".+"));
+  return parts.length === 1
+    ? parts[0]
+    : new RegExp(parts.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join(".+"));
 }
 
 /** The numbers of the checks that will run. */
@@ -85,7 +107,9 @@ export function check(number, title, body, { cluster: options, languages = Objec
       const cluster = await (options === undefined ? (shared ??= Cluster.start()) : options && Cluster.start(options));
       if (options) t.after(() => cluster.stop());
       await body({
-        t, language, cluster,
+        t,
+        language,
+        cluster,
         url: (path, origin = cluster.shop) => `${origin}/${language}${path}`,
         tab: (settings) => newTab(t, language, settings),
         text: (key, values) => translate(language, key, values),
@@ -112,12 +136,24 @@ export async function inspect(page, name) {
     for (const width of PICTURES ? [1280, 360] : []) {
       mkdirSync(PICTURES, { recursive: true });
       await page.setViewportSize({ ...PHONE, width });
-      await page.screenshot({ path: join(PICTURES, `${name}-${language}-${width}-${colorScheme}.png`), fullPage: true });
+      await page.screenshot({
+        path: join(PICTURES, `${name}-${language}-${width}-${colorScheme}.png`),
+        fullPage: true,
+      });
     }
     if (!hasScripts) continue;
-    const rules = colorScheme === "dark" ? { runOnly: ["color-contrast"] } : { rules: { "target-size": { enabled: true } } };
-    const violations = await page.evaluate(async (rules) => (await globalThis.axe.run({ ...rules, preload: false, resultTypes: ["violations"] })).violations, rules);
-    assert.deepEqual(violations.flatMap(({ id, nodes }) => nodes.map((node) => `${name}, ${colorScheme}, ${id}: ${node.html} ${node.failureSummary}`)), []);
+    const rules =
+      colorScheme === "dark" ? { runOnly: ["color-contrast"] } : { rules: { "target-size": { enabled: true } } };
+    const violations = await page.evaluate(
+      async (rules) => (await globalThis.axe.run({ ...rules, preload: false, resultTypes: ["violations"] })).violations,
+      rules,
+    );
+    assert.deepEqual(
+      violations.flatMap(({ id, nodes }) =>
+        nodes.map((node) => `${name}, ${colorScheme}, ${id}: ${node.html} ${node.failureSummary}`),
+      ),
+      [],
+    );
   }
   await page.setViewportSize({ ...PHONE, width: 320 });
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320, `${name} scrolls sideways`);
@@ -126,7 +162,10 @@ export async function inspect(page, name) {
 
 /** Decodes the QR code in a screenshot of an element. */
 export async function scan(element) {
-  return execFileSync("zbarimg", ["--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", "png:-"], { input: await element.screenshot(), encoding: "utf8" }).trim();
+  return execFileSync("zbarimg", ["--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", "png:-"], {
+    input: await element.screenshot(),
+    encoding: "utf8",
+  }).trim();
 }
 
 /** Takes the best available seats on the picker at `url`, and waits for the checkout. */

@@ -21,12 +21,14 @@ function train(cluster, language) {
 
 function season(cluster, language) {
   const prices = `${read("config/prices/season.toml")}\n[[rule]]\nid = "patron"\nkind = "percent"\noff = 50\ncodes = ["PATRON"]`;
-  return cluster.apply(cluster.write(`name = "Winter concerts (${language})"
+  return cluster.apply(
+    cluster.write(`name = "Winter concerts (${language})"
     venue = "The playhouse"
     plan = "${source("config/plans/theatre.json")}"
     prices = "${cluster.write(prices)}"
     open = true
-    season = [{ name = "Haydn", starts_at = "${day(20)}T18:30:00Z" }, { name = "Mahler", starts_at = "${day(30)}T18:30:00Z" }]`));
+    season = [{ name = "Haydn", starts_at = "${day(20)}T18:30:00Z" }, { name = "Mahler", starts_at = "${day(30)}T18:30:00Z" }]`),
+  );
 }
 
 async function applyCode(page, code) {
@@ -58,7 +60,10 @@ async function checkIn(page, cluster, id) {
   await page.waitForSelector(".ticket .qr");
   const codes = await page.locator(".ticket .qr").all();
   for (const code of codes) {
-    const verdict = await cluster.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "main", code: await scan(code) });
+    const verdict = await cluster.call("POST", `/v1/events/${id}/gate/redeem`, {
+      gate: "main",
+      code: await scan(code),
+    });
     assert.equal(verdict.passes, true, JSON.stringify(verdict));
   }
   return codes.length;
@@ -143,7 +148,8 @@ check(14, "a free event mentions no money, and a shortage names its section", as
     prices: 'currency = "EUR"\ntype = [{ id = "adult" }]\nprices = { Floor = { adult = 0 }, Balcony = { adult = 0 } }',
   });
   const page = await tab();
-  const mentionsNoMoney = async () => assert.doesNotMatch(await page.innerText("main"), /\bfees\b|refund|税|服务费|票款|退款/i);
+  const mentionsNoMoney = async () =>
+    assert.doesNotMatch(await page.innerText("main"), /\bfees\b|refund|税|服务费|票款|退款/i);
   for (const path of [`/e/${id}`, `/e/${id}/tickets`]) {
     await page.goto(url(path));
     await mentionsNoMoney();
@@ -168,7 +174,9 @@ check(14, "a time slot is chosen from a calendar", async ({ cluster, language, u
     prices: "config/prices/museum.toml",
     policy: 'time_zone = "Europe/Berlin"\nslots = { early = "5 days", lasts = "30 min" }',
   });
-  await cluster.call("PUT", `/v1/events/${id}/listing`, { texts: { [language]: { title: "Museum", names: { Entry: "Visit" } } } });
+  await cluster.call("PUT", `/v1/events/${id}/listing`, {
+    texts: { [language]: { title: "Museum", names: { Entry: "Visit" } } },
+  });
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets`));
   await page.locator(`main a[href*="day=${day(3)}"]`).click();
@@ -199,22 +207,31 @@ check(14, "a trip has its own fare and times", async ({ cluster, language, url, 
   assert.equal(await finish(page, cluster, id, "42.00"), 1);
 });
 
-check(14, "a season ticket avoids seats that are sold on one of its dates", async ({ cluster, language, url, tab, text }) => {
-  const ids = await season(cluster, language);
-  const page = await tab();
-  await buy(page, url(`/e/${ids[1]}/tickets`), { quantity: 4 });
-  await page.goto(url(`/e/${ids[1]}`));
-  await press(page, text("kinds.season_link"));
-  await page.getByText("90.00").first().waitFor();
-  await applyCode(page, "patron");
-  const price = await page.locator(".choice .price").first().innerText();
-  assert.ok(parseFloat(price) < 90, price);
-  await inspect(page, "season");
-  assert.equal(await finish(page, cluster, ids[0], price), 1);
-  await page.getByText(text("after.return.season_hint")).waitFor();
-  await page.goto(await page.locator("main nav a.chip").last().evaluate((link) => link.href));
-  assert.equal(await checkIn(page, cluster, ids[1]), 1);
-});
+check(
+  14,
+  "a season ticket avoids seats that are sold on one of its dates",
+  async ({ cluster, language, url, tab, text }) => {
+    const ids = await season(cluster, language);
+    const page = await tab();
+    await buy(page, url(`/e/${ids[1]}/tickets`), { quantity: 4 });
+    await page.goto(url(`/e/${ids[1]}`));
+    await press(page, text("kinds.season_link"));
+    await page.getByText("90.00").first().waitFor();
+    await applyCode(page, "patron");
+    const price = await page.locator(".choice .price").first().innerText();
+    assert.ok(parseFloat(price) < 90, price);
+    await inspect(page, "season");
+    assert.equal(await finish(page, cluster, ids[0], price), 1);
+    await page.getByText(text("after.return.season_hint")).waitFor();
+    await page.goto(
+      await page
+        .locator("main nav a.chip")
+        .last()
+        .evaluate((link) => link.href),
+    );
+    assert.equal(await checkIn(page, cluster, ids[1]), 1);
+  },
+);
 
 check(14, "an invited friend completes a group", async ({ cluster, url, tab, text }) => {
   const id = await cluster.event(FESTIVAL);
@@ -236,13 +253,26 @@ check(14, "an invited friend completes a group", async ({ cluster, url, tab, tex
   assert.equal(await checkIn(friend, cluster, id), 1);
 });
 
-check(15, "a shop with empty caches sells passes, trips and seasons while browsing is shed", async ({ cluster, language, url, tab }) => {
-  const [festival, trip, [concert]] = [await cluster.event(FESTIVAL), await train(cluster, language), await season(cluster, language)];
-  await cluster.ctl("shed", "browsing", "--for", "10m");
-  const page = await tab();
-  for (const [path, product, total] of [[`${festival}/tickets`, "Weekend", "182.00"], [`${trip}/tickets?from=Kassel&to=Mannheim`, "Second", "42.00"], [`${concert}/season`, null, "90.00"]]) {
-    await page.goto(url(`/e/${path}`));
-    if (product) await stepper(page, product).fill("1");
-    await goToProvider(page, total);
-  }
-}, { cluster: {}, languages: ["en"] });
+check(
+  15,
+  "a shop with empty caches sells passes, trips and seasons while browsing is shed",
+  async ({ cluster, language, url, tab }) => {
+    const [festival, trip, [concert]] = [
+      await cluster.event(FESTIVAL),
+      await train(cluster, language),
+      await season(cluster, language),
+    ];
+    await cluster.ctl("shed", "browsing", "--for", "10m");
+    const page = await tab();
+    for (const [path, product, total] of [
+      [`${festival}/tickets`, "Weekend", "182.00"],
+      [`${trip}/tickets?from=Kassel&to=Mannheim`, "Second", "42.00"],
+      [`${concert}/season`, null, "90.00"],
+    ]) {
+      await page.goto(url(`/e/${path}`));
+      if (product) await stepper(page, product).fill("1");
+      await goToProvider(page, total);
+    }
+  },
+  { cluster: {}, languages: ["en"] },
+);

@@ -10,7 +10,8 @@ import { check, checkOut, hold, pay, until } from "./harness.mjs";
 
 const BOWL = {
   plan: "config/plans/bowl.json",
-  prices: 'currency = "EUR"\ntype = { id = "adult" }\n[prices]\nClub = 150\n"Category 1" = 90\n"Category 2" = 70\n"Category 3" = 55\n"Category 4" = 40\nStanding = 25',
+  prices:
+    'currency = "EUR"\ntype = { id = "adult" }\n[prices]\nClub = 150\n"Category 1" = 90\n"Category 2" = 70\n"Category 3" = 55\n"Category 4" = 40\nStanding = 25',
 };
 
 /** Starts a load balancer that takes the instances in turn, and the next one if a connection fails. */
@@ -20,7 +21,11 @@ async function balancer(t, instances) {
     const [body, first] = [await buffer(incoming), turn++];
     for (const step of instances.keys()) {
       const { url } = instances[(first + step) % instances.length];
-      const sent = request(url + incoming.url, { method: incoming.method, headers: incoming.headers, agent: false }).end(body);
+      const sent = request(url + incoming.url, {
+        method: incoming.method,
+        headers: incoming.headers,
+        agent: false,
+      }).end(body);
       const [response] = await once(sent, "response").catch(() => []);
       if (response) return response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     }
@@ -31,54 +36,79 @@ async function balancer(t, instances) {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-check(10, "a checkout survives the loss of an instance and the leader", async ({ t, cluster, url, tab }) => {
-  const instances = [];
-  const publicUrl = await balancer(t, instances);
-  while (instances.length < 2) instances.push(await cluster.instance({ publicUrl }));
-  const [id, page, errors] = [await cluster.event(), await tab(), []];
-  page.on("response", (response) => response.url().startsWith(publicUrl) && response.status() >= 400 && errors.push(`${response.status()} ${response.url()}`));
-  await hold(page, url(`/e/${id}/tickets`, publicUrl));
-  await page.fill("input[name=name]", "李雷");
-  await page.fill("input[name=email]", "failover@example.org");
+check(
+  10,
+  "a checkout survives the loss of an instance and the leader",
+  async ({ t, cluster, url, tab }) => {
+    const instances = [];
+    const publicUrl = await balancer(t, instances);
+    while (instances.length < 2) instances.push(await cluster.instance({ publicUrl }));
+    const [id, page, errors] = [await cluster.event(), await tab(), []];
+    page.on(
+      "response",
+      (response) =>
+        response.url().startsWith(publicUrl) &&
+        response.status() >= 400 &&
+        errors.push(`${response.status()} ${response.url()}`),
+    );
+    await hold(page, url(`/e/${id}/tickets`, publicUrl));
+    await page.fill("input[name=name]", "李雷");
+    await page.fill("input[name=email]", "failover@example.org");
 
-  const { leader } = await cluster.call("GET", `/v1/events/${id}`);
-  await Promise.all([instances[0].kill(), cluster.nodes[leader - 1].kill()]);
-  await page.click("#pay");
-  await pay(page);
+    const { leader } = await cluster.call("GET", `/v1/events/${id}`);
+    await Promise.all([instances[0].kill(), cluster.nodes[leader - 1].kill()]);
+    await page.click("#pay");
+    await pay(page);
 
-  await page.locator("article.ticket").nth(1).waitFor();
-  await cluster.email("failover@example.org", /李雷/);
-  assert.deepEqual(errors, []);
-  const statement = await fetch(`${cluster.provider.url}/v1/statement`, { headers: { authorization: `Bearer ${cluster.provider.secret}` } });
-  assert.equal((await statement.text()).match(/,charge,/g).length, 1);
-  const { seats } = await cluster.call("GET", `/v1/events/${id}?linearizable=true`);
-  assert.deepEqual([seats.sold, seats.held], [2, 0]);
-}, { cluster: { nodes: 3 } });
+    await page.locator("article.ticket").nth(1).waitFor();
+    await cluster.email("failover@example.org", /李雷/);
+    assert.deepEqual(errors, []);
+    const statement = await fetch(`${cluster.provider.url}/v1/statement`, {
+      headers: { authorization: `Bearer ${cluster.provider.secret}` },
+    });
+    assert.equal((await statement.text()).match(/,charge,/g).length, 1);
+    const { seats } = await cluster.call("GET", `/v1/events/${id}?linearizable=true`);
+    assert.deepEqual([seats.sold, seats.held], [2, 0]);
+  },
+  { cluster: { nodes: 3 } },
+);
 
-check(10, "an instance serves stale pages without its node, and sells again when it returns", async ({ cluster, url, tab }) => {
-  const [id, instance, page] = await Promise.all([cluster.event(), cluster.instance(), tab()]);
-  await page.goto(url(`/e/${id}`, instance.url));
-  await hold(page, url(`/e/${id}/tickets`, instance.url));
-  await page.fill("input[name=name]", "Patient Buyer");
-  await page.fill("input[name=email]", "patient@example.org");
-  await cluster.nodes[0].kill();
-  await page.click("#pay");
-  await page.waitForSelector("form[data-retry-after]");
-  assert.equal((await fetch(url(`/e/${id}`, instance.url))).status, 200);
-  await cluster.nodes[0].start();
-  await pay(page);
-  await cluster.email("patient@example.org", /Patient Buyer/);
-}, { cluster: {}, languages: ["en"] });
+check(
+  10,
+  "an instance serves stale pages without its node, and sells again when it returns",
+  async ({ cluster, url, tab }) => {
+    const [id, instance, page] = await Promise.all([cluster.event(), cluster.instance(), tab()]);
+    await page.goto(url(`/e/${id}`, instance.url));
+    await hold(page, url(`/e/${id}/tickets`, instance.url));
+    await page.fill("input[name=name]", "Patient Buyer");
+    await page.fill("input[name=email]", "patient@example.org");
+    await cluster.nodes[0].kill();
+    await page.click("#pay");
+    await page.waitForSelector("form[data-retry-after]");
+    assert.equal((await fetch(url(`/e/${id}`, instance.url))).status, 200);
+    await cluster.nodes[0].start();
+    await pay(page);
+    await cluster.email("patient@example.org", /Patient Buyer/);
+  },
+  { cluster: {}, languages: ["en"] },
+);
 
 /** Returns the compressed sizes of the page with its styles and of its scripts, and the time of its first content. */
 function measure(page) {
   return page.evaluate(async () => {
     const contentMs = await new Promise((resolve) => {
-      new PerformanceObserver((list) => list.getEntriesByName("first-contentful-paint").forEach((paint) => resolve(paint.startTime))).observe({ type: "paint", buffered: true });
+      new PerformanceObserver((list) =>
+        list.getEntriesByName("first-contentful-paint").forEach((paint) => resolve(paint.startTime)),
+      ).observe({ type: "paint", buffered: true });
     });
     const sizes = new Map(performance.getEntriesByType("resource").map((entry) => [entry.name, entry.encodedBodySize]));
-    const bytes = (extension) => [...sizes].reduce((sum, [name, size]) => sum + (name.endsWith(extension) ? size : 0), 0);
-    return { pageBytes: performance.getEntriesByType("navigation")[0].encodedBodySize + bytes(".css"), scriptBytes: bytes(".js"), contentMs };
+    const bytes = (extension) =>
+      [...sizes].reduce((sum, [name, size]) => sum + (name.endsWith(extension) ? size : 0), 0);
+    return {
+      pageBytes: performance.getEntriesByType("navigation")[0].encodedBodySize + bytes(".css"),
+      scriptBytes: bytes(".js"),
+      contentMs,
+    };
   });
 }
 
@@ -88,7 +118,12 @@ check(15, "the bowl stays within its budgets on a slow phone", async ({ t, clust
     const page = await tab();
     const session = await page.context().newCDPSession(page);
     await session.send("Network.enable");
-    await session.send("Network.emulateNetworkConditions", { offline: false, latency: 150, downloadThroughput: 200_000, uploadThroughput: 93_750 });
+    await session.send("Network.emulateNetworkConditions", {
+      offline: false,
+      latency: 150,
+      downloadThroughput: 200_000,
+      uploadThroughput: 93_750,
+    });
     return page;
   };
   const assertLight = async (page, name) => {
@@ -105,8 +140,16 @@ check(15, "the bowl stays within its budgets on a slow phone", async ({ t, clust
     await until(`${path} loads in time`, async () => {
       const page = await slowTab();
       await page.goto(url(path), { waitUntil: "commit" });
-      const mapMs = path === mapPath ? await (await page.waitForFunction(() => document.querySelector("#map:not([aria-busy])") && performance.now())).jsonValue() : 0;
-      const { contentMs, scriptBytes } = await assertLight(page, mapMs ? `the map, usable after ${Math.round(mapMs)} ms` : path || "/");
+      const mapMs =
+        path === mapPath
+          ? await (
+              await page.waitForFunction(() => document.querySelector("#map:not([aria-busy])") && performance.now())
+            ).jsonValue()
+          : 0;
+      const { contentMs, scriptBytes } = await assertLight(
+        page,
+        mapMs ? `the map, usable after ${Math.round(mapMs)} ms` : path || "/",
+      );
       assert.ok(scriptBytes <= 20_000, `${path} has ${scriptBytes} bytes of scripts`);
       if (path !== mapPath) assert.deepEqual(await page.context().cookies(), []);
       await page.close();
@@ -115,7 +158,10 @@ check(15, "the bowl stays within its budgets on a slow phone", async ({ t, clust
   }
 
   const [page, requests] = [await slowTab(), []];
-  page.on("request", (sent) => sent.isNavigationRequest() && sent.url().startsWith(cluster.shop) && requests.push(sent.method()));
+  page.on(
+    "request",
+    (sent) => sent.isNavigationRequest() && sent.url().startsWith(cluster.shop) && requests.push(sent.method()),
+  );
   await page.goto(url(`/e/${id}`));
   await page.click("#buy");
   await page.waitForURL(/tickets/);
@@ -148,7 +194,8 @@ check(15, "pages and checkouts continue while browsing is shed", async ({ t, clu
 
     await expired;
     assert.equal((await fetch(url(""))).status, 200);
-    for (const origin of [cluster.shop, fresh.url]) assert.match(await (await fetch(url(`/e/${id}`, origin))).text(), /<h1>Rush<.*id="buy"/s);
+    for (const origin of [cluster.shop, fresh.url])
+      assert.match(await (await fetch(url(`/e/${id}`, origin))).text(), /<h1>Rush<.*id="buy"/s);
   } finally {
     await cluster.ctl("shed", "--off");
   }

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 
 import { check, inspect, press, until } from "./harness.mjs";
 
-const chosen = (page) => page.locator("input[name=seat]:checked").evaluateAll((inputs) => inputs.map((input) => input.value));
+const chosen = (page) =>
+  page.locator("input[name=seat]:checked").evaluateAll((inputs) => inputs.map((input) => input.value));
 
 /** Returns the indexes of the stalls' seats that are held or sold. */
 async function stalls(cluster, id, state) {
@@ -19,7 +20,11 @@ async function keys(page, ...names) {
 /** Presses Tab until an element has the focus, and then the given keys. */
 async function tabTo(page, selector, ...names) {
   await page.waitForSelector(selector);
-  for (let presses = 0; !(await page.evaluate((wanted) => document.activeElement.matches(wanted), selector)); presses++) {
+  for (
+    let presses = 0;
+    !(await page.evaluate((wanted) => document.activeElement.matches(wanted), selector));
+    presses++
+  ) {
     assert.ok(presses < 80, `Tab does not reach ${selector}`);
     await keys(page, "Tab");
   }
@@ -87,7 +92,10 @@ check(5, "a held seat turns grey in another browser within three seconds", async
     return red === green && red < 255;
   };
   assert.equal(await watcher.evaluate(isGrey), false);
-  await Promise.all([buyer.waitForResponse((response) => response.status() === 303), buyer.click("#continue", { noWaitAfter: true })]);
+  await Promise.all([
+    buyer.waitForResponse((response) => response.status() === 303),
+    buyer.click("#continue", { noWaitAfter: true }),
+  ]);
   await watcher.waitForFunction(isGrey, null, { timeout: 3000, polling: 50 });
   await watcher.locator("#map-status").getByText(text("seats.unavailable")).waitFor();
 
@@ -98,45 +106,56 @@ check(5, "a held seat turns grey in another browser within three seconds", async
   assert.deepEqual(await chosen(buyer), ["0.0", "0.1"]);
 });
 
-check(5, "of two who take a seat at once, one gets it and the other keeps the rest", async ({ cluster, url, tab, text }) => {
-  const [id, pages, own] = [await cluster.event(), [await tab(), await tab()], ["0.3", "0.5"]];
-  for (const [at, page] of pages.entries()) {
-    await openMap(page, url(`/e/${id}/tickets?view=map&seat=0.4&seat=${own[at]}`));
-    // Neither map learns of the other's hold before its form is sent.
-    await page.route(`**/seats/${id}`, (route) => route.abort());
-  }
-  const outcomes = await Promise.all(pages.map(proceed));
-  assert.deepEqual(outcomes.toSorted(), [false, true]);
-  const loser = outcomes.indexOf(false);
-  assert.deepEqual(await chosen(pages[loser]), [own[loser]]);
-  await pages[loser].getByText(text("seats.nearest")).waitFor();
-  await pages[loser].locator("#chosen input").last().check();
-  assert.ok(await proceed(pages[loser]));
-  assert.equal((await stalls(cluster, id, "held")).length, 4);
-});
+check(
+  5,
+  "of two who take a seat at once, one gets it and the other keeps the rest",
+  async ({ cluster, url, tab, text }) => {
+    const [id, pages, own] = [await cluster.event(), [await tab(), await tab()], ["0.3", "0.5"]];
+    for (const [at, page] of pages.entries()) {
+      await openMap(page, url(`/e/${id}/tickets?view=map&seat=0.4&seat=${own[at]}`));
+      // Neither map learns of the other's hold before its form is sent.
+      await page.route(`**/seats/${id}`, (route) => route.abort());
+    }
+    const outcomes = await Promise.all(pages.map(proceed));
+    assert.deepEqual(outcomes.toSorted(), [false, true]);
+    const loser = outcomes.indexOf(false);
+    assert.deepEqual(await chosen(pages[loser]), [own[loser]]);
+    await pages[loser].getByText(text("seats.nearest")).waitFor();
+    await pages[loser].locator("#chosen input").last().check();
+    assert.ok(await proceed(pages[loser]));
+    assert.equal((await stalls(cluster, id, "held")).length, 4);
+  },
+);
 
-check(2, "the list keeps seats across sections and a wrong code, without scripts", async ({ cluster, url, tab, text }) => {
-  const [id, page] = [await cluster.event(), await tab({ javaScriptEnabled: false })];
-  await page.goto(url(`/e/${id}/tickets?view=list&code=WRONG`));
-  await proceed(page);
-  await page.getByText(text("seats.empty")).waitFor();
-  await page.click(".rows summary");
-  await page.check("[value='0.0']");
-  await page.selectOption("[name=part]", "3");
-  await press(page, text("seats.show"));
-  await page.waitForURL(/part=3/);
-  await page.click(".rows summary");
-  await page.check("[value='3.2']");
-  assert.equal(await proceed(page), false);
-  assert.deepEqual([await chosen(page), await page.inputValue("[name=code]")], [["3.2", "0.0"], "WRONG"]);
-  await page.fill("[name=code]", "");
-  assert.ok(await proceed(page));
-  assert.deepEqual(await stalls(cluster, id, "held"), [0]);
-});
+check(
+  2,
+  "the list keeps seats across sections and a wrong code, without scripts",
+  async ({ cluster, url, tab, text }) => {
+    const [id, page] = [await cluster.event(), await tab({ javaScriptEnabled: false })];
+    await page.goto(url(`/e/${id}/tickets?view=list&code=WRONG`));
+    await proceed(page);
+    await page.getByText(text("seats.empty")).waitFor();
+    await page.click(".rows summary");
+    await page.check("[value='0.0']");
+    await page.selectOption("[name=part]", "3");
+    await press(page, text("seats.show"));
+    await page.waitForURL(/part=3/);
+    await page.click(".rows summary");
+    await page.check("[value='3.2']");
+    assert.equal(await proceed(page), false);
+    assert.deepEqual([await chosen(page), await page.inputValue("[name=code]")], [["3.2", "0.0"], "WRONG"]);
+    await page.fill("[name=code]", "");
+    assert.ok(await proceed(page));
+    assert.deepEqual(await stalls(cluster, id, "held"), [0]);
+  },
+);
 
 check(3, "a price that rose is shown before the last seats are held", async ({ cluster, url, tab, text }) => {
   const prices = (amount) => `currency = "EUR"\n[[type]]\nid = "adult"\n[prices]\nHall = "${amount}"`;
-  const id = await cluster.event({ plan: 'name = "Studio"\n[[section]]\nname = "Hall"\nrows = 1\nseats = 2', prices: prices("10.00") });
+  const id = await cluster.event({
+    plan: 'name = "Studio"\n[[section]]\nname = "Hall"\nrows = 1\nseats = 2',
+    prices: prices("10.00"),
+  });
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets`));
   await page.locator("#total").getByText("20.00 EUR").waitFor();
@@ -145,13 +164,17 @@ check(3, "a price that rose is shown before the last seats are held", async ({ c
   await page.getByText(text("seats.price_changed", { total: "24.00 EUR", shown: "20.00 EUR" })).waitFor();
   assert.ok(await proceed(page));
   const late = await tab();
-  await until("nothing is left", async () => (await late.goto(url(`/e/${id}/tickets`))) && late.getByText(text("seats.none_left")).isVisible());
+  await until(
+    "nothing is left",
+    async () => (await late.goto(url(`/e/${id}/tickets`))) && late.getByText(text("seats.none_left")).isVisible(),
+  );
   await inspect(late, "no-tickets");
 });
 
 const BOWL = {
   plan: "config/plans/bowl.json",
-  prices: 'currency = "EUR"\ntype = { id = "adult" }\n[prices]\nClub = {}\n"Category 1" = 90\n"Category 2" = 70\n"Category 3" = 55\n"Category 4" = 40\nStanding = 25',
+  prices:
+    'currency = "EUR"\ntype = { id = "adult" }\n[prices]\nClub = {}\n"Category 1" = 90\n"Category 2" = 70\n"Category 3" = 55\n"Category 4" = 40\nStanding = 25',
 };
 
 check(5, "taps lead from a stadium to a section and a seat, or to its terrace", async ({ cluster, url, tab, text }) => {
@@ -159,7 +182,10 @@ check(5, "taps lead from a stadium to a section and a seat, or to its terrace", 
   await openMap(page, url(`/e/${id}/tickets?view=map`));
   const { width, height } = await page.locator("#map").boundingBox();
   await page.tap("#map", { position: { x: width / 2, y: height / 2 + width / 4 } });
-  await page.locator("#map-status").getByText(/^Lower 11\d · 90.00 EUR$/).waitFor();
+  await page
+    .locator("#map-status")
+    .getByText(/^Lower 11\d · 90.00 EUR$/)
+    .waitFor();
   await page.waitForSelector(".overview");
   await page.tap("#map");
   // Turning the phone keeps the seat in the centre.
@@ -195,12 +221,17 @@ check(15, "a fresh instance sells standing places while browsing is shed", async
   }
 });
 
-check(5, "the organiser's photo replaces the sketch of the view", async ({ cluster, url, tab, text }) => {
-  const page = await tab();
-  const { upload_id: upload } = await cluster.call("POST", "/v1/uploads", await page.screenshot());
-  const id = await cluster.event({ listing: { media: [{ upload, caption: "balcony" }] } });
-  await openMap(page, url(`/e/${id}/tickets?view=map&seat=3.0`));
-  await page.click("#seat-view summary");
-  await page.getByText(text("seats.photo")).waitFor();
-  await page.waitForFunction(() => document.querySelector("#seat-view img").naturalWidth > 0);
-}, { languages: ["en"] });
+check(
+  5,
+  "the organiser's photo replaces the sketch of the view",
+  async ({ cluster, url, tab, text }) => {
+    const page = await tab();
+    const { upload_id: upload } = await cluster.call("POST", "/v1/uploads", await page.screenshot());
+    const id = await cluster.event({ listing: { media: [{ upload, caption: "balcony" }] } });
+    await openMap(page, url(`/e/${id}/tickets?view=map&seat=3.0`));
+    await page.click("#seat-view summary");
+    await page.getByText(text("seats.photo")).waitFor();
+    await page.waitForFunction(() => document.querySelector("#seat-view img").naturalWidth > 0);
+  },
+  { languages: ["en"] },
+);

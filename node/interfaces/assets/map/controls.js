@@ -8,8 +8,12 @@
 export function followKeys(painter, pick, moved, loadLabels) {
   /** @type {Record<string, () => void>} */
   const keys = {
-    "+": () => painter.zoom(1.4), "=": () => painter.zoom(1.4), "-": () => painter.zoom(1 / 1.4), 0: () => painter.fit(),
-    Enter: () => pick(painter.cursor), " ": () => pick(painter.cursor),
+    "+": () => painter.zoom(1.4),
+    "=": () => painter.zoom(1.4),
+    "-": () => painter.zoom(1 / 1.4),
+    0: () => painter.fit(),
+    Enter: () => pick(painter.cursor),
+    " ": () => pick(painter.cursor),
   };
   painter.canvas.onkeydown = async (event) => {
     const isMove = /^(Arrow|Page)/.test(event.key);
@@ -25,13 +29,21 @@ export function followKeys(painter, pick, moved, loadLabels) {
 
 /** Moves the cursor to the next seat, row or section. @param {Painter} painter @param {string} key */
 function walk(painter, key) {
-  const { canvas, hall, hall: { rows }, cursor: seat } = painter;
+  const {
+    canvas,
+    hall,
+    hall: { rows },
+    cursor: seat,
+  } = painter;
   const way = ["ArrowLeft", "ArrowUp", "PageUp"].includes(key) ? -1 : 1;
   const at = rows.findLastIndex(({ first }) => first <= seat);
   let next = 0;
   if (at >= 0 && key.startsWith("Page")) {
     const { section } = hall.locate(seat);
-    next = way > 0 ? hall.first.find((first) => first > seat && first < hall.size) ?? seat : hall.first.findLast((first) => first < hall.first[section]) ?? 0;
+    next =
+      way > 0
+        ? (hall.first.find((first) => first > seat && first < hall.size) ?? seat)
+        : (hall.first.findLast((first) => first < hall.first[section]) ?? 0);
   } else if (at >= 0 && (key === "ArrowUp" || key === "ArrowDown")) {
     const row = rows[at + way] ?? rows[at];
     next = hall.nearest(hall.x[seat], hall.y[seat], row.first, row.first + row.seats.length, Infinity);
@@ -56,7 +68,8 @@ export function followPointers(painter, pick, hover) {
   /** @param {MouseEvent} event */
   const place = (event) => [event.offsetX * devicePixelRatio, event.offsetY * devicePixelRatio];
   /** @param {number[]} at */
-  const seatAt = ([x, y]) => hall.nearest((x - painter.view.x) / painter.view.scale, (y - painter.view.y) / painter.view.scale);
+  const seatAt = ([x, y]) =>
+    hall.nearest((x - painter.view.x) / painter.view.scale, (y - painter.view.y) / painter.view.scale);
   canvas.onpointerdown = (event) => {
     canvas.setPointerCapture(event.pointerId);
     travelled = down.size ? Infinity : 0;
@@ -69,16 +82,24 @@ export function followPointers(painter, pick, hover) {
     down.set(event.pointerId, [x, y]);
     travelled += Math.hypot(x - before[0], y - before[1]);
     if (!other) return painter.move(x - before[0], y - before[1]);
-    painter.zoom(Math.hypot(x - other[0], y - other[1]) / (Math.hypot(before[0] - other[0], before[1] - other[1]) || 1), other[0], other[1]);
+    painter.zoom(
+      Math.hypot(x - other[0], y - other[1]) / (Math.hypot(before[0] - other[0], before[1] - other[1]) || 1),
+      other[0],
+      other[1],
+    );
   };
   canvas.onpointerup = (event) => {
     if (down.delete(event.pointerId) && travelled < 12 * devicePixelRatio) pick(seatAt(place(event)), place(event));
   };
   canvas.onpointercancel = (event) => down.delete(event.pointerId);
-  canvas.addEventListener("wheel", (event) => {
-    if (!painter.isZoomed && event.deltaY > 0 && !event.ctrlKey) return;
-    event.preventDefault();
-    const [x, y] = place(event);
-    painter.zoom(Math.exp(-event.deltaY * 0.0015), x, y);
-  }, { passive: false });
+  canvas.addEventListener(
+    "wheel",
+    (event) => {
+      if (!painter.isZoomed && event.deltaY > 0 && !event.ctrlKey) return;
+      event.preventDefault();
+      const [x, y] = place(event);
+      painter.zoom(Math.exp(-event.deltaY * 0.0015), x, y);
+    },
+    { passive: false },
+  );
 }

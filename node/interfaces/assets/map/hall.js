@@ -3,20 +3,14 @@
 export const STATES = ["free", "held", "sold", "blocked"];
 export const [FREE, HELD, SOLD, BLOCKED] = [0, 1, 2, 3];
 
-/** @typedef {{outline: number[], label: string, x: number, y: number, color: string}} Shape */
-/** @typedef {{name: string, capacity: number, category: number, outline?: number[], positions?: number[]}} Section */
-/** @typedef {{number: string, accessible?: boolean, companion?: boolean, restricted_view?: boolean, aisle_after?: boolean}} Seat */
-/** @typedef {{label: string, seats: Seat[]}} Row */
-
 export class Hall {
-  /** Each section's `positions` lists x and y in tenths, and the category, for every seat.
-   * @param {{sections: Section[], categories: {name: string, color: string}[], stage?: Shape | null, shapes?: Shape[]}} layout */
+  /** @param {Seating.Layout} layout */
   constructor({ sections, categories, stage, shapes = [] }) {
     this.stage = stage;
     this.shapes = stage ? [stage, ...shapes] : shapes;
-    /** @type {(Row & {section: number, first: number})[]} Empty until `label` is called, like `seats`. */
+    /** @type {(Seating.Row & {section: number, first: number})[]} Empty until `label` is called, like `seats`. */
     this.rows = [];
-    /** @type {Seat[]} */
+    /** @type {Seating.Seat[]} */
     this.seats = [];
     this.sections = sections;
     this.categories = categories;
@@ -73,23 +67,34 @@ export class Hall {
 
   /** Areas without an outline stand side by side below the seats. */
   #outlines() {
-    const areas = this.sections.flatMap(({ capacity, outline = [] }, section) => (capacity ? [{ section, outline }] : []));
+    const areas = this.sections.flatMap(({ capacity, outline = [] }, section) =>
+      capacity ? [{ section, outline }] : [],
+    );
     const bare = areas.filter(({ outline }) => outline.length < 6);
     const [left, , right, bottom] = this.box;
     const whole = right - left || 100;
     bare.forEach((area, at) => {
-      const [x, width, y, height] = [left + ((at + 0.03) * whole) / bare.length, (0.94 * whole) / bare.length, bottom + whole * 0.06, whole * 0.1];
+      const [x, width, y, height] = [
+        left + ((at + 0.03) * whole) / bare.length,
+        (0.94 * whole) / bare.length,
+        bottom + whole * 0.06,
+        whole * 0.1,
+      ];
       area.outline = [x, y, x + width, y, x + width, y + height, x, y + height];
     });
-    for (const { outline } of areas) for (let at = 0; at < outline.length; at += 2) this.#cover(outline[at], outline[at + 1]);
+    for (const { outline } of areas)
+      for (let at = 0; at < outline.length; at += 2) this.#cover(outline[at], outline[at + 1]);
     return areas;
   }
 
-  /** Adds the labels of rows and seats. @param {{rows?: Row[]}[]} sections */
+  /** Adds the labels of rows and seats. @param {{rows?: Seating.Row[]}[]} sections */
   label(sections) {
     let next = 0;
     this.rows = sections.flatMap(({ rows = [] }, section) =>
-      rows.filter(({ seats }) => seats.length).map(({ label, seats }) => ({ section, label, seats, first: (next += seats.length) - seats.length })));
+      rows
+        .filter(({ seats }) => seats.length)
+        .map(({ label, seats }) => ({ section, label, seats, first: (next += seats.length) - seats.length })),
+    );
     this.seats = this.rows.flatMap(({ seats }) => seats);
   }
 
@@ -115,8 +120,7 @@ export class Hall {
     return best;
   }
 
-  /** @param {{sections: (Record<"section" | "capacity" | `${"seat" | "held" | "sold" | "blocked"}_count`, number>
-   *   & Record<"held" | "sold" | "blocked", string>)[]}} snapshot */
+  /** @param {{sections: Seating.SectionSnapshot[]}} snapshot */
   take(snapshot) {
     this.state.fill(FREE);
     this.counts = [0, 0, 0, 0];
@@ -130,13 +134,14 @@ export class Hall {
       }
       [one.held, one.sold, one.blocked].map(atob).forEach((bytes, plane) => {
         const [first, end] = [this.first[one.section], Math.min(one.seat_count, bytes.length * 8)];
-        for (let seat = 0; seat < end; seat++) if (bytes.charCodeAt(seat >> 3) & (1 << (seat & 7))) this.state[first + seat] = plane + 1;
+        for (let seat = 0; seat < end; seat++)
+          if (bytes.charCodeAt(seat >> 3) & (1 << (seat & 7))) this.state[first + seat] = plane + 1;
       });
     }
     for (const state of this.state) this.counts[state]++;
   }
 
-  /** @param {{section: number, first: number, count: number, from: string, to: string, at_ms: number}[]} changes
+  /** @param {Seating.Change[]} changes
    * @param {(seat: number) => void} changed */
   apply(changes, changed) {
     for (const change of changes) {

@@ -39,21 +39,26 @@ export class Labels {
     const isAbove = hall.sections.length <= SECTIONS_FEW;
     this.isAbove = isAbove;
     /** Where each section's name goes, the largest section first. */
-    this.anchors = hall.first.flatMap((first, section) => {
-      const end = hall.first[section + 1] ?? hall.size;
-      if (end === first) return [];
-      const [[left, right], [top, bottom]] = [hall.x, hall.y].map((axis) => span(axis.subarray(first, end)));
-      const seat = hall.nearest((left + right) / 2, (top + bottom) / 2, first, end, Infinity);
-      const next = Math.min(end - 1, seat + 1);
-      const angle = Math.atan((hall.y[next] - hall.y[seat]) / (hall.x[next] - hall.x[seat])) || 0;
-      // The section's extent along its rows and across them.
-      const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
-      const [along, across] = [[cos, sin], [-sin, cos]].map(([a, b]) => span(hall.x.slice(first, end).map((x, at) => x * a + hall.y[first + at] * b)));
-      const [length, depth] = [along, across].map(([low, high]) => high - low + hall.pitch);
-      const [x, y] = isAbove ? [(left + right) / 2, top] : [hall.x[seat], hall.y[seat]];
-      const code = /(?:^|\s)(\w?\d{1,3}|\w)$/.exec(hall.sections[section].name)?.[1];
-      return [{ section, seat, size: end - first, x, y, bottom, angle, length, depth, code }];
-    }).sort((a, b) => b.size - a.size);
+    this.anchors = hall.first
+      .flatMap((first, section) => {
+        const end = hall.first[section + 1] ?? hall.size;
+        if (end === first) return [];
+        const [[left, right], [top, bottom]] = [hall.x, hall.y].map((axis) => span(axis.subarray(first, end)));
+        const seat = hall.nearest((left + right) / 2, (top + bottom) / 2, first, end, Infinity);
+        const next = Math.min(end - 1, seat + 1);
+        const angle = Math.atan((hall.y[next] - hall.y[seat]) / (hall.x[next] - hall.x[seat])) || 0;
+        // The section's extent along its rows and across them.
+        const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+        const [along, across] = [
+          [cos, sin],
+          [-sin, cos],
+        ].map(([a, b]) => span(hall.x.slice(first, end).map((x, at) => x * a + hall.y[first + at] * b)));
+        const [length, depth] = [along, across].map(([low, high]) => high - low + hall.pitch);
+        const [x, y] = isAbove ? [(left + right) / 2, top] : [hall.x[seat], hall.y[seat]];
+        const code = /(?:^|\s)(\w?\d{1,3}|\w)$/.exec(hall.sections[section].name)?.[1];
+        return [{ section, seat, size: end - first, x, y, bottom, angle, length, depth, code }];
+      })
+      .sort((a, b) => b.size - a.size);
   }
 
   /** Paints behind the seats, so from front to back. */
@@ -64,7 +69,15 @@ export class Labels {
     if (spacing >= (this.isAbove ? 8 : CLOSE_UP)) this.#rows();
     for (const shape of hall.shapes) {
       const size = shape === hall.stage ? Math.max(13, Math.min(28, spacing * 1.6)) : Math.min(16, spacing * 1.2);
-      if (size >= 7) write(pen, shape.label, shape.x * view.scale + view.x, shape.y * view.scale + view.y, size * devicePixelRatio, theme.text);
+      if (size >= 7)
+        write(
+          pen,
+          shape.label,
+          shape.x * view.scale + view.x,
+          shape.y * view.scale + view.y,
+          size * devicePixelRatio,
+          theme.text,
+        );
     }
     Object.assign(pen, { globalAlpha: 0.3, strokeStyle: theme.quiet, lineWidth: devicePixelRatio, lineJoin: "round" });
     for (const shape of [...hall.shapes].reverse()) {
@@ -81,12 +94,18 @@ export class Labels {
   /** Writes each row's label beyond both of its ends. */
   #rows() {
     const { pen, hall, theme, canvas, spacing } = this.painter;
-    const [step, size] = [Math.max(11, spacing * 0.85), Math.max(9, spacing * 0.38)].map((pixels) => pixels * devicePixelRatio);
+    const [step, size] = [Math.max(11, spacing * 0.85), Math.max(9, spacing * 0.38)].map(
+      (pixels) => pixels * devicePixelRatio,
+    );
     for (const { label, first, seats } of hall.rows) {
       const last = first + seats.length - 1;
       // A table has its own label.
-      if (seats.length > 3 && Math.hypot(hall.x[last] - hall.x[first], hall.y[last] - hall.y[first]) < hall.pitch * 2.6) continue;
-      const ends = [[first, Math.min(last, first + 1)], [last, last - 1]];
+      if (seats.length > 3 && Math.hypot(hall.x[last] - hall.x[first], hall.y[last] - hall.y[first]) < hall.pitch * 2.6)
+        continue;
+      const ends = [
+        [first, Math.min(last, first + 1)],
+        [last, last - 1],
+      ];
       for (const [end, neighbour] of ends.slice(0, this.isAbove && seats.length > 4 ? 2 : 1)) {
         const [x, y] = this.painter.at(end);
         if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
@@ -110,7 +129,10 @@ export class Labels {
       if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
       if (!this.isAbove && anchor.code && anchor.length * view.scale < size * 8) {
         // A plate hides seats, so it must be much smaller than its section.
-        const fitting = Math.min(size, Math.min(anchor.length * 0.42, anchor.depth * 0.85) * view.scale * (spacing < blocksBelow ? 1 : 0.4));
+        const fitting = Math.min(
+          size,
+          Math.min(anchor.length * 0.42, anchor.depth * 0.85) * view.scale * (spacing < blocksBelow ? 1 : 0.4),
+        );
         if (fitting < 6.5 * devicePixelRatio) continue;
         pen.translate(x, y);
         pen.rotate(anchor.angle);
@@ -121,25 +143,45 @@ export class Labels {
         continue;
       }
       const parts = [hall.sections[anchor.section].name, noteOf(anchor.section)].filter(Boolean);
-      const lines = this.isAbove && (anchor.size > 60 || anchor.length * view.scale > size * 8) ? [parts.join(" · ")] : parts;
+      const lines =
+        this.isAbove && (anchor.size > 60 || anchor.length * view.scale > size * 8) ? [parts.join(" · ")] : parts;
       pen.font = font(size);
-      const width = Math.min(canvas.width, Math.max(0, ...lines.map((line) => pen.measureText(line).width)) + size * 0.8);
+      const width = Math.min(
+        canvas.width,
+        Math.max(0, ...lines.map((line) => pen.measureText(line).width)) + size * 0.8,
+      );
       const height = size * (lines.length * 1.2 + 0.3);
       x = Math.max(width / 2, Math.min(canvas.width - width / 2, x));
       if (this.isAbove) {
         const offset = height / 2 + hall.pitch * view.scale * 0.6;
         const { stage } = hall;
-        const coversStage = stage && (pen.isPointInPath(this.painter.path(stage.outline), x, y - offset - height / 2)
-          || Math.hypot(stage.x * view.scale + view.x - x, stage.y * view.scale + view.y - y + offset) < height * 2);
+        const coversStage =
+          stage &&
+          (pen.isPointInPath(this.painter.path(stage.outline), x, y - offset - height / 2) ||
+            Math.hypot(stage.x * view.scale + view.x - x, stage.y * view.scale + view.y - y + offset) < height * 2);
         // Just above another section, it would read as that one's name.
-        const isTaken = this.anchors.some((other) => other.y > anchor.bottom
-          && (other.y - anchor.bottom) * view.scale < offset * 2 + height && Math.abs(other.x - anchor.x) * view.scale < width);
-        y = (coversStage || y < offset + height / 2) && !isTaken ? anchor.bottom * view.scale + view.y + offset : y - offset;
+        const isTaken = this.anchors.some(
+          (other) =>
+            other.y > anchor.bottom &&
+            (other.y - anchor.bottom) * view.scale < offset * 2 + height &&
+            Math.abs(other.x - anchor.x) * view.scale < width,
+        );
+        y =
+          (coversStage || y < offset + height / 2) && !isTaken
+            ? anchor.bottom * view.scale + view.y + offset
+            : y - offset;
       }
-      if (placed.some(([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap)) continue;
+      if (
+        placed.some(
+          ([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap,
+        )
+      )
+        continue;
       placed.push([x, y, width, height]);
       this.#plate(x, y, width, height);
-      lines.forEach((line, at) => write(pen, line, x, y + (at - (lines.length - 1) / 2) * size * 1.2, size, at ? theme.quiet : theme.text, width));
+      lines.forEach((line, at) =>
+        write(pen, line, x, y + (at - (lines.length - 1) / 2) * size * 1.2, size, at ? theme.quiet : theme.text, width),
+      );
     }
   }
 

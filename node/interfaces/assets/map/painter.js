@@ -11,9 +11,6 @@ const NUDGE = 1e-6;
 const WHEELCHAIR = new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3 4.3 0 1 0 6.5 5.5");
 const TICK = new Path2D("M-5 0l3.5 4 6.5-8");
 
-/** @typedef {{colours: string[], of: (seat: number) => number, ofArea?: (section: number) => number}} Colouring `of` and `ofArea` return
- * an index into the colours. */
-
 export class Painter {
   /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal
    * @param {(section: number) => string} noteOf The text beside a section's name, such as its price. */
@@ -23,7 +20,7 @@ export class Painter {
     this.hall = hall;
     this.pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     this.view = { scale: 1, x: 0, y: 0 };
-    /** @type {Colouring | null} Null is by state. */
+    /** @type {Seating.Colouring | null} Null is by state. */
     this.colouring = null;
     /** @type {Set<number>} */
     this.chosen = new Set();
@@ -56,7 +53,11 @@ export class Painter {
   }
 
   #resize() {
-    const { view, isZoomed, canvas: { width, height } } = this;
+    const {
+      view,
+      isZoomed,
+      canvas: { width, height },
+    } = this;
     this.canvas.width = Math.max(1, Math.round(this.canvas.clientWidth * devicePixelRatio));
     this.canvas.height = Math.max(1, Math.round(this.canvas.clientHeight * devicePixelRatio));
     this.fit();
@@ -70,7 +71,11 @@ export class Painter {
 
   fit() {
     const [[left, top, right, bottom], { width, height }] = [this.hall.box, this.canvas];
-    const scale = Math.min((width * 0.97) / (right - left), Math.max(1, height - (this.hall.stage ? 12 : 40) * devicePixelRatio) / (bottom - top), (48 * devicePixelRatio) / this.hall.pitch);
+    const scale = Math.min(
+      (width * 0.97) / (right - left),
+      Math.max(1, height - (this.hall.stage ? 12 : 40) * devicePixelRatio) / (bottom - top),
+      (48 * devicePixelRatio) / this.hall.pitch,
+    );
     this.scaleMin = scale;
     this.view = { scale, x: (width - (right + left) * scale) / 2, y: (height - (bottom + top) * scale) / 2 };
     this.repaint();
@@ -87,7 +92,11 @@ export class Painter {
 
   /** Moves the hall, but never beyond the centre of the canvas. @param {number} right @param {number} down */
   move(right, down) {
-    const { view, hall: { box }, canvas: { width, height } } = this;
+    const {
+      view,
+      hall: { box },
+      canvas: { width, height },
+    } = this;
     view.x = Math.max(width / 2 - box[2] * view.scale, Math.min(width / 2 - box[0] * view.scale, view.x + right));
     view.y = Math.max(height / 2 - box[3] * view.scale, Math.min(height / 2 - box[1] * view.scale, view.y + down));
     this.repaint();
@@ -127,9 +136,13 @@ export class Painter {
     const isWhole = this.isWholeDue || this.changed.size > 5000;
     if (isWhole) {
       const style = getComputedStyle(canvas);
-      for (const name of [...STATES, "panel", "text", "accent", "quiet"]) this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
+      for (const name of [...STATES, "panel", "text", "accent", "quiet"])
+        this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
     }
-    const colouring = this.colouring ?? { colours: STATES.map((state) => this.theme[state]), of: (/** @type {number} */ seat) => hall.state[seat] };
+    const colouring = this.colouring ?? {
+      colours: STATES.map((state) => this.theme[state]),
+      of: (/** @type {number} */ seat) => hall.state[seat],
+    };
     const pitch = hall.pitch * this.view.scale;
     // Gaps between seats of a pixel or two would wash the colours out, and overlaps would favour the seat painted last.
     const size = pitch < 3 ? Math.max(1, pitch) : Math.round(pitch * 0.78);
@@ -143,7 +156,8 @@ export class Painter {
     if (isWhole) this.labels.paintBackground();
     hall.areas.forEach((area) => this.#area(area));
     this.labels.paintSections((seat) => colouring.colours[colouring.of(seat)]);
-    for (const seat of this.chosen) this.#mark(seat, this.blocksBelow ? Math.max(size, 8 * devicePixelRatio) : size, this.theme.text, true);
+    for (const seat of this.chosen)
+      this.#mark(seat, this.blocksBelow ? Math.max(size, 8 * devicePixelRatio) : size, this.theme.text, true);
     if (this.cursor >= 0) this.#mark(this.cursor, size * 1.3, this.theme.accent, false);
     [this.isWholeDue, this.frame] = [false, 0];
     this.changed.clear();
@@ -157,7 +171,7 @@ export class Painter {
   }
 
   /** Paints adjacent seats of one colour as a thick line. Later colours cover earlier ones.
-   * @param {number} pitch @param {Colouring} colouring */
+   * @param {number} pitch @param {Seating.Colouring} colouring */
   #blocks(pitch, { colours, of }) {
     const { hall, pen, canvas } = this;
     const paths = colours.map(() => new Path2D());
@@ -181,9 +195,14 @@ export class Painter {
     });
   }
 
-  /** @param {number} size @param {Colouring} colouring */
+  /** @param {number} size @param {Seating.Colouring} colouring */
   #dots(size, { colours, of }) {
-    const { hall, pen, view, canvas: { width, height } } = this;
+    const {
+      hall,
+      pen,
+      view,
+      canvas: { width, height },
+    } = this;
     const packed = colours.map((colour) => {
       // The canvas gives any opaque colour back as #rrggbb.
       pen.fillStyle = colour;
@@ -197,20 +216,23 @@ export class Painter {
       const y = hall.y[seat] * view.scale + view.y - size / 2 + NUDGE;
       if (x < 0 || y < 0 || x + size > width || y + size > height) continue;
       const colour = packed[of(seat)];
-      for (let row = y | 0; row + 1 <= y + size; row++) for (let column = x | 0; column + 1 <= x + size; column++) pixels[row * width + column] = colour;
+      for (let row = y | 0; row + 1 <= y + size; row++)
+        for (let column = x | 0; column + 1 <= x + size; column++) pixels[row * width + column] = colour;
     }
     pen.putImageData(picture, 0, 0);
   }
 
   /** The shape says the state, too: a disc, a ring, a square, a dash.
-   * @param {number} seat @param {number} size @param {Colouring} colouring @param {boolean} isOver Another shape is there. */
+   * @param {number} seat @param {number} size @param {Seating.Colouring} colouring @param {boolean} isOver Another shape is there. */
   #seat(seat, size, { colours, of }, isOver) {
     const { pen, hall, view } = this;
     const x = hall.x[seat] * view.scale + view.x;
     const y = hall.y[seat] * view.scale + view.y;
     if (x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
     if (size < this.#shapedFrom) {
-      const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map((edge) => Math.floor(edge + NUDGE));
+      const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map((edge) =>
+        Math.floor(edge + NUDGE),
+      );
       pen.fillStyle = colours[of(seat)];
       return pen.fillRect(left, top, right - left, bottom - top);
     }
@@ -262,7 +284,9 @@ export class Painter {
   #area({ section, outline }) {
     const { pen, view, theme, colouring } = this;
     const [{ name, capacity }, counts] = [this.hall.sections[section], this.hall.countsOf(section)];
-    const [xs, ys] = [view.x, view.y].map((shift, axis) => outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift));
+    const [xs, ys] = [view.x, view.y].map((shift, axis) =>
+      outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift),
+    );
     const [left, top] = [Math.min(...xs), Math.min(...ys)];
     const [width, height] = [Math.max(...xs) - left, Math.max(...ys) - top];
     const [long, short] = [Math.max(width, height), Math.min(width, height)];

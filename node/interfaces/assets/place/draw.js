@@ -7,7 +7,8 @@ const [LEAF, NODE] = [Uint8Array.of(0), Uint8Array.of(1)];
 const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 const littleEndian = (/** @type {number} */ number) => [0, 8, 16, 24].map((shift) => (number >>> shift) & 0xff);
 
-export const hex = (/** @type {Uint8Array} */ bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+export const hex = (/** @type {Uint8Array} */ bytes) =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** @param {string} digits in lower case */
 export function unhex(digits, bytes = new Uint8Array(digits.length / 2)) {
@@ -57,12 +58,16 @@ export function shuffle(seed, beacon, lane, length) {
   const masks = [2 ** lowBits - 1, 2 ** (bits - lowBits) - 1];
   // A half has few values, so each round is a table.
   const tables = Array.from({ length: ROUNDS }, (_, round) =>
-    Array.from({ length: masks[1] + 1 }, (_, half) => Number(sipHash(key, [round, ...littleEndian(half)]) & BigInt(masks[round & 1]))));
+    Array.from({ length: masks[1] + 1 }, (_, half) =>
+      Number(sipHash(key, [round, ...littleEndian(half)]) & BigInt(masks[round & 1])),
+    ),
+  );
   return (/** @type {number} */ rank) => {
     if (rank >= length) return rank;
     let number = rank;
     do {
-      let low = number & masks[0], high = number >>> lowBits;
+      let low = number & masks[0],
+        high = number >>> lowBits;
       for (let round = 0; round < ROUNDS; round += 2) {
         low ^= tables[round][high];
         high ^= tables[round + 1][low];

@@ -32,8 +32,13 @@ export async function read(file) {
   if (text(file.subarray(start, start + HEAD.length)) !== HEAD || !tail) throw new Finding("unreadable");
   const [whole, keyId, publicKey, signature] = tail;
   const signed = file.subarray(start + HEAD.length, -whole.length);
-  const key = await crypto.subtle?.importKey("raw", unhex(publicKey), "Ed25519", false, ["verify"]).catch(() => undefined);
-  if (!publicKey.startsWith(keyId) || (key && !(await crypto.subtle.verify("Ed25519", key, unhex(signature), signed)))) {
+  const key = await crypto.subtle
+    ?.importKey("raw", unhex(publicKey), "Ed25519", false, ["verify"])
+    .catch(() => undefined);
+  if (
+    !publicKey.startsWith(keyId) ||
+    (key && !(await crypto.subtle.verify("Ed25519", key, unhex(signature), signed)))
+  ) {
     throw new Finding("signature");
   }
   let content;
@@ -48,15 +53,31 @@ export async function read(file) {
 
 /** @param {any} content @returns {content is Content} */
 function isContent(content) {
-  const isHex = (/** @type {unknown} */ digits, bytes = 32) => typeof digits === "string" && digits.length === 2 * bytes && !/[^0-9a-f]/.test(digits);
+  const isHex = (/** @type {unknown} */ digits, bytes = 32) =>
+    typeof digits === "string" && digits.length === 2 * bytes && !/[^0-9a-f]/.test(digits);
   const isCount = (/** @type {any} */ number, end = 2 ** 32) => Number.isInteger(number) && number >= 0 && number < end;
-  const all = (/** @type {unknown} */ list, /** @type {(item: any) => boolean} */ fits) => Array.isArray(list) && list.every((item) => fits(item));
-  return isCount(content?.event_id, 2 ** 64) && isHex(content.commitment) && isHex(content.lobby_root) && isCount(content.lobby_len)
-    && [content.seed, content.beacon].every((value) => value === null || isHex(value))
-    && all(content.lane_lens, isCount) && content.lane_lens.length <= 256
-    && all(content.removals, (gone) => isCount(gone?.number) && (gone.reason === null || isCount(gone.reason)))
-    && all(content.visitors, (came) => isHex(came?.visitor, 16) && isCount(came.lane, 256) && isCount(came.place)
-      && isCount(came.party ?? 1, 256) && isCount(came.passed_with ?? 0, 256) && (came.released_as === null || isCount(came.released_as)));
+  const all = (/** @type {unknown} */ list, /** @type {(item: any) => boolean} */ fits) =>
+    Array.isArray(list) && list.every((item) => fits(item));
+  return (
+    isCount(content?.event_id, 2 ** 64) &&
+    isHex(content.commitment) &&
+    isHex(content.lobby_root) &&
+    isCount(content.lobby_len) &&
+    [content.seed, content.beacon].every((value) => value === null || isHex(value)) &&
+    all(content.lane_lens, isCount) &&
+    content.lane_lens.length <= 256 &&
+    all(content.removals, (gone) => isCount(gone?.number) && (gone.reason === null || isCount(gone.reason))) &&
+    all(
+      content.visitors,
+      (came) =>
+        isHex(came?.visitor, 16) &&
+        isCount(came.lane, 256) &&
+        isCount(came.place) &&
+        isCount(came.party ?? 1, 256) &&
+        isCount(came.passed_with ?? 0, 256) &&
+        (came.released_as === null || isCount(came.released_as)),
+    )
+  );
 }
 
 /** Throws the first thing that does not fit. @param {Content} content @param {(share: number) => Promise<void>} progress */
@@ -89,7 +110,8 @@ function sequences({ visitors, lane_lens: lengths, lobby_len: lobby, beacon }, s
     members[lane].push(number);
   });
   return members.map((numbers, lane) => {
-    if (numbers.reduce((early, number) => early + Number(number < lobby), 0) !== lengths[lane]) throw new Finding("list");
+    if (numbers.reduce((early, number) => early + Number(number < lobby), 0) !== lengths[lane])
+      throw new Finding("list");
     const [placeOf, sequence] = [shuffle(seed, beacon, lane, lengths[lane]), new Uint32Array(numbers.length)];
     numbers.forEach((number, rank) => {
       const place = placeOf(rank);

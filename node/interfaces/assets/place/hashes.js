@@ -1,7 +1,8 @@
 // SHA-256 (FIPS 180-4) and SipHash-2-4. The browser's own SHA-256 answers by a promise, which is too slow for the two
 // million short inputs of a large lobby, and it has no SipHash.
 
-const isPrime = (/** @type {number} */ number) => Array.from({ length: number - 2 }).every((_, at) => number % (at + 2));
+const isPrime = (/** @type {number} */ number) =>
+  Array.from({ length: number - 2 }).every((_, at) => number % (at + 2));
 const PRIMES = Array.from({ length: 310 }, (_, at) => at + 2).filter(isPrime);
 const fraction = (/** @type {number} */ root) => ((root % 1) * 2 ** 32) | 0;
 const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fraction(Math.cbrt(prime)));
@@ -37,26 +38,54 @@ export function sha256(...parts) {
 function compress(first) {
   for (let at = 0; at < 16; at++) schedule[at] = blockWords.getInt32(first + 4 * at);
   for (let at = 16; at < 64; at++) {
-    const far = schedule[at - 15], near = schedule[at - 2];
-    const mixed = (turned(far, 7) ^ turned(far, 18) ^ (far >>> 3)) + (turned(near, 17) ^ turned(near, 19) ^ (near >>> 10));
+    const far = schedule[at - 15],
+      near = schedule[at - 2];
+    const mixed =
+      (turned(far, 7) ^ turned(far, 18) ^ (far >>> 3)) + (turned(near, 17) ^ turned(near, 19) ^ (near >>> 10));
     schedule[at] = schedule[at - 16] + schedule[at - 7] + mixed;
   }
-  let a = state[0], b = state[1], c = state[2], d = state[3], e = state[4], f = state[5], g = state[6], h = state[7];
+  let a = state[0],
+    b = state[1],
+    c = state[2],
+    d = state[3],
+    e = state[4],
+    f = state[5],
+    g = state[6],
+    h = state[7];
   for (let at = 0; at < 64; at++) {
-    const one = (h + (turned(e, 6) ^ turned(e, 11) ^ turned(e, 25)) + ((e & f) ^ (~e & g)) + ROUND_CONSTANTS[at] + schedule[at]) | 0;
+    const one =
+      (h + (turned(e, 6) ^ turned(e, 11) ^ turned(e, 25)) + ((e & f) ^ (~e & g)) + ROUND_CONSTANTS[at] + schedule[at]) |
+      0;
     const two = ((turned(a, 2) ^ turned(a, 13) ^ turned(a, 22)) + ((a & b) ^ (a & c) ^ (b & c))) | 0;
-    h = g; g = f; f = e; e = (d + one) | 0;
-    d = c; c = b; b = a; a = (one + two) | 0;
+    h = g;
+    g = f;
+    f = e;
+    e = (d + one) | 0;
+    d = c;
+    c = b;
+    b = a;
+    a = (one + two) | 0;
   }
-  state[0] += a; state[1] += b; state[2] += c; state[3] += d;
-  state[4] += e; state[5] += f; state[6] += g; state[7] += h;
+  state[0] += a;
+  state[1] += b;
+  state[2] += c;
+  state[3] += d;
+  state[4] += e;
+  state[5] += f;
+  state[6] += g;
+  state[7] += h;
 }
 
 /** Returns the hash of at most seven bytes. @param {Uint8Array} key of 16 bytes @param {number[]} bytes */
 export function sipHash(key, bytes) {
   const words = new DataView(key.buffer, key.byteOffset);
   const [low, high] = [words.getBigUint64(0, true), words.getBigUint64(8, true)];
-  const v = BigUint64Array.of(low ^ 0x736f6d6570736575n, high ^ 0x646f72616e646f6dn, low ^ 0x6c7967656e657261n, high ^ 0x7465646279746573n);
+  const v = BigUint64Array.of(
+    low ^ 0x736f6d6570736575n,
+    high ^ 0x646f72616e646f6dn,
+    low ^ 0x6c7967656e657261n,
+    high ^ 0x7465646279746573n,
+  );
   const turn = (/** @type {number} */ at, /** @type {bigint} */ by) => (v[at] = (v[at] << by) | (v[at] >> (64n - by)));
   /** @param {number} sum @param {number} other @param {bigint} by */
   const mix = (sum, other, by) => {
@@ -66,8 +95,12 @@ export function sipHash(key, bytes) {
   };
   const rounds = (/** @type {number} */ count) => {
     while (count--) {
-      mix(0, 1, 13n); turn(0, 32n); mix(2, 3, 16n);
-      mix(0, 3, 21n); mix(2, 1, 17n); turn(2, 32n);
+      mix(0, 1, 13n);
+      turn(0, 32n);
+      mix(2, 3, 16n);
+      mix(0, 3, 21n);
+      mix(2, 1, 17n);
+      turn(2, 32n);
     }
   };
   const word = bytes.reduce((word, byte, at) => word | (BigInt(byte) << BigInt(8 * at)), BigInt(bytes.length) << 56n);

@@ -18,8 +18,14 @@ function show(state, headline, detail = "", lines = []) {
   element("verdict").className = state;
   element("headline").textContent = headline;
   element("detail").textContent = detail;
-  element("lines").replaceChildren(...lines.map(({ text, values, isProven }) =>
-    Object.assign(document.createElement("li"), { textContent: say(text, values), className: isProven ? "proven" : "" })));
+  element("lines").replaceChildren(
+    ...lines.map(({ text, values, isProven }) =>
+      Object.assign(document.createElement("li"), {
+        textContent: say(text, values),
+        className: isProven ? "proven" : "",
+      }),
+    ),
+  );
 }
 
 /** @param {ReadableStream<Uint8Array<ArrayBuffer>>} stream */
@@ -51,7 +57,7 @@ async function download(address) {
 async function check(file) {
   const own = ++checks;
   /** @type {typeof show} */
-  const tell = (...what) => own === checks ? show(...what) : undefined;
+  const tell = (...what) => (own === checks ? show(...what) : undefined);
   try {
     const link = readLink(location.hash.slice(1));
     tell("busy", say("loading"));

@@ -30,9 +30,11 @@ const en = {
 
   link: "The link is incomplete: its “{field}” is missing or invalid. Open the full link that the shop gave you.",
   noFile: "The link does not include an evidence file. Download the file from the organiser and open it here.",
-  unreachable: "The evidence cannot be loaded from {address}. It is published after the draw. Try again later, or download it and open it here.",
+  unreachable:
+    "The evidence cannot be loaded from {address}. It is published after the draw. Try again later, or download it and open it here.",
   large: "The evidence is larger than {megabytes} MB. Check it on a computer with “onsale verify-queue”.",
-  unreadable: "This is not a valid evidence file. It may be incomplete or saved in a different format. Download it again.",
+  unreadable:
+    "This is not a valid evidence file. It may be incomplete or saved in a different format. Download it again.",
   early: "The draw has not taken place yet. Keep this link and come back later.",
   signature: "The evidence was changed after it was signed.",
   seed: "The draw did not use the random seed that the seller committed to.",
@@ -93,7 +95,8 @@ const zh = {
   told: "商店告诉你的是第 {told} 位，但抽签结果是第 {place} 位。",
 };
 
-export const language = navigator.languages.map((tag) => tag.slice(0, 2)).find((tag) => ["en", "zh"].includes(tag)) ?? "en";
+export const language =
+  navigator.languages.map((tag) => tag.slice(0, 2)).find((tag) => ["en", "zh"].includes(tag)) ?? "en";
 
 /** @param {string} key @param {Record<string, string | number>} [values] */
 export function say(key, values = {}) {

@@ -25,7 +25,9 @@ export class Problem extends Error {
 
 /** Makes a UUIDv7: the key under which a write may be repeated. */
 export function newKey() {
-  const random = [...crypto.getRandomValues(new Uint8Array(9))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+  const random = [...crypto.getRandomValues(new Uint8Array(9))]
+    .map((byte) => byte.toString(16).padStart(2, "0"))
+    .join("");
   const digits = `${Math.floor(now()).toString(16).padStart(12, "0")}7${random.slice(0, 3)}8${random.slice(3)}`;
   return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
@@ -71,6 +73,10 @@ export const getUnless = (reason, path, signal) =>
  * @param {string} method @param {string} path @param {unknown} [body] @param {string} [key] */
 export function send(method, path, body, key = newKey()) {
   const isFile = typeof body === "string" || body instanceof Blob;
-  const headers = { "x-onsale-console": "1", "idempotency-key": key, "content-type": isFile ? "application/octet-stream" : "application/json" };
+  const headers = {
+    "x-onsale-console": "1",
+    "idempotency-key": key,
+    "content-type": isFile ? "application/octet-stream" : "application/json",
+  };
   return call(path, { method, headers, body: isFile ? body : JSON.stringify(body), keepalive: body === undefined });
 }

@@ -27,7 +27,8 @@ let guards = [];
 const hasUnsavedChanges = () => guards.some((isDirty) => isDirty());
 
 /** The cluster's nodes are not for the staff of one organiser. @param {string} [right] */
-const may = (right) => !right || (Boolean(session?.rights.includes(right)) && !(right.startsWith("nodes:") && session?.organiser));
+const may = (right) =>
+  !right || (Boolean(session?.rights.includes(right)) && !(right.startsWith("nodes:") && session?.organiser));
 
 function leave() {
   leaving.abort();
@@ -46,9 +47,24 @@ async function start(known, why) {
   session = known;
   document.body.className = known ? "inside" : "outside";
   main.ariaBusy = null;
-  if (!known) return void fill(document.body, h("header", {}, brand), fill(main, signIn(start, why)), h("footer", {}, preferences()), notices);
+  if (!known)
+    return void fill(
+      document.body,
+      h("header", {}, brand),
+      fill(main, signIn(start, why)),
+      h("footer", {}, preferences()),
+      notices,
+    );
   const signOut = () => send("DELETE", "/v1/session").then(() => start(null));
-  fill(document.body, button(t("skip"), () => main.focus(), "skip"), sidebar(known, may, signOut), staleNotice, may("nodes:read") && problemBanner(), fill(main), notices);
+  fill(
+    document.body,
+    button(t("skip"), () => main.focus(), "skip"),
+    sidebar(known, may, signOut),
+    staleNotice,
+    may("nodes:read") && problemBanner(),
+    fill(main),
+    notices,
+  );
   open();
 }
 
@@ -69,9 +85,20 @@ async function ofEvent(id, part, signal) {
     title: event.name,
     badges,
     back: event.series_id ? [t("series.all"), `#/series/${id}`] : [t("page.catalogue"), "#/events"],
-    subtitle: h("span", { class: "facts" },
-      event.starts_at && h("span", {}, icon("calendar"), moment(event.starts_at, zone)), event.venue && h("span", {}, icon("pin"), event.venue)),
-    tabs: tabs(t("nav.event"), EVENT_PAGES.filter(({ right }) => may(right)).map((tab) => [t(`page.${tab.name}`), `${href}/${tab.part}`, tab.part === part])),
+    subtitle: h(
+      "span",
+      { class: "facts" },
+      event.starts_at && h("span", {}, icon("calendar"), moment(event.starts_at, zone)),
+      event.venue && h("span", {}, icon("pin"), event.venue),
+    ),
+    tabs: tabs(
+      t("nav.event"),
+      EVENT_PAGES.filter(({ right }) => may(right)).map((tab) => [
+        t(`page.${tab.name}`),
+        `${href}/${tab.part}`,
+        tab.part === part,
+      ]),
+    ),
   };
   return { head, event, listing, zone, path, showPhase, href };
 }
@@ -85,7 +112,9 @@ async function open() {
   const segments = address.split("/");
   const [first, id, part = "", rest] = segments;
   const isOfEvent = first === "events" && Boolean(id);
-  const route = isOfEvent ? EVENT_PAGES.find((known) => known.part === part) : PAGES.find((known) => known.part === first);
+  const route = isOfEvent
+    ? EVENT_PAGES.find((known) => known.part === part)
+    : PAGES.find((known) => known.part === first);
   markCurrent(route?.under ?? first);
   main.ariaBusy = "true";
   /** @type {Heading} */
@@ -101,7 +130,11 @@ async function open() {
     about = isOfEvent ? await ofEvent(id, part, signal) : undefined;
     const module = await import(`./pages/${route.name === "orders" && rest ? "order" : route.name}.js`);
     content = await module.open({
-      ...about, signal, rest, session, may,
+      ...about,
+      signal,
+      rest,
+      session,
+      may,
       params: Object.fromEntries(new URLSearchParams(query)),
       parts: segments.slice(isOfEvent ? 3 : 1),
       reload: open,
@@ -115,9 +148,15 @@ async function open() {
   if (signal.aborted) return;
   const [[topics, readers], showPhase] = [followed, about?.showPhase];
   const event = (/** @type {Api["EventSummary"]} */ now) => (showPhase?.(now), readers.event?.(now));
-  follow(signal, (about ? ["event", ...topics] : topics).map((topic) => (about ? `${topic}:${id}` : topic)), { ...readers, event });
+  follow(
+    signal,
+    (about ? ["event", ...topics] : topics).map((topic) => (about ? `${topic}:${id}` : topic)),
+    { ...readers, event },
+  );
   fill(main, heading({ ...head, ...about?.head }), content).ariaBusy = null;
-  const titles = about ? [t(`page.${route?.name}`), dated(about.event.name, about.event.starts_at_local)] : [main.querySelector("h1")?.textContent];
+  const titles = about
+    ? [t(`page.${route?.name}`), dated(about.event.name, about.event.starts_at_local)]
+    : [main.querySelector("h1")?.textContent];
   document.title = [...new Set([...titles, "Onsale"])].join(" · ");
   /** @type {HTMLElement} */ (main.querySelector("[data-focus]") ?? main).focus({ preventScroll: true });
   dispatchEvent(new Event("opened"));
@@ -129,7 +168,9 @@ async function enter() {
   if (secret) history.replaceState(null, "", "#/");
   if (ENTRY_LINK.test(location.hash)) return start(null);
   const known = () => get("/v1/session");
-  const entered = secret ? send("POST", "/v1/session", { link: secret }).catch((why) => known().catch(() => Promise.reject(why))) : known();
+  const entered = secret
+    ? send("POST", "/v1/session", { link: secret }).catch((why) => known().catch(() => Promise.reject(why)))
+    : known();
   await entered.then(start, (why) => start(null, secret || why.reason !== "UNAUTHENTICATED" ? why : null));
 }
 
@@ -142,7 +183,10 @@ function navigate() {
 function confirmLeaving({ oldURL, newURL }) {
   history.replaceState(null, "", oldURL);
   const discard = () => (history.replaceState(null, "", newURL), navigate());
-  dialog(t("unsaved"), (close) => [quiet(t("unsaved.hint")), bar(button(t("unsaved.stay"), close, "primary"), button(t("unsaved.discard"), discard))]);
+  dialog(t("unsaved"), (close) => [
+    quiet(t("unsaved.hint")),
+    bar(button(t("unsaved.stay"), close, "primary"), button(t("unsaved.discard"), discard)),
+  ]);
 }
 
 addEventListener("hashchange", (event) => (hasUnsavedChanges() ? confirmLeaving(event) : navigate()));

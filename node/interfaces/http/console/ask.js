@@ -32,26 +32,51 @@ export const partly = (error) => Promise.reject(Object.assign(error, { isPartial
 function explanation({ message, reason, inTheWay }) {
   if (!reason) return h("p", {}, message);
   // These sentences count seats and sections from 0, which means nothing to staff.
-  if (inTheWay.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason)) return h("p", {}, seatName(inTheWay.seat_name));
-  const text = detail(message).replace(/^([\w.]+):/, (all, field) => (has(`field.${field}`) ? `${t(`field.${field}`)}:` : all));
+  if (inTheWay.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason))
+    return h("p", {}, seatName(inTheWay.seat_name));
+  const text = detail(message).replace(/^([\w.]+):/, (all, field) =>
+    has(`field.${field}`) ? `${t(`field.${field}`)}:` : all,
+  );
   const seat = inTheWay.seat_name && ` (${seatName(inTheWay.seat_name)})`;
   if (language === "en" || detail(message) !== message) return h("p", { class: "sentence" }, text, seat);
-  return h("details", {}, h("summary", {}, t("problem.details")), h("p", { lang: "en", class: "sentence" }, message, seat));
+  return h(
+    "details",
+    {},
+    h("summary", {}, t("problem.details")),
+    h("p", { lang: "en", class: "sentence" }, message, seat),
+  );
 }
 
 /** Says what happened and what was changed. @param {unknown} error @param {(() => unknown) | null} again @param {boolean} wrote */
 export function problemBox(error, again, wrote = false) {
   if (isUnknown(error)) {
     const ask = again && button(t("unknown.again"), again, "primary");
-    return h("div", { class: "problem unknown", role: "alert" }, h("strong", {}, t("unknown")), h("p", {}, t("unknown.why")), ask);
+    return h(
+      "div",
+      { class: "problem unknown", role: "alert" },
+      h("strong", {}, t("unknown")),
+      h("p", {}, t("unknown.why")),
+      ask,
+    );
   }
-  const problem = error instanceof Problem ? error : new Problem({ detail: error instanceof Error ? error.message : String(error), reason: "" });
+  const problem =
+    error instanceof Problem
+      ? error
+      : new Problem({ detail: error instanceof Error ? error.message : String(error), reason: "" });
   const known = `problem.${problem.reason}`;
-  return h("div", { class: "problem", role: "alert" },
-    h("strong", {}, icon("alert"), t(has(known) ? known : wrote && !problem.reason ? "problem.BAD_REQUEST" : "problem")),
+  return h(
+    "div",
+    { class: "problem", role: "alert" },
+    h(
+      "strong",
+      {},
+      icon("alert"),
+      t(has(known) ? known : wrote && !problem.reason ? "problem.BAD_REQUEST" : "problem"),
+    ),
     problem.message && explanation(problem),
     wrote && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
-    problem.retry === "later" && again && button(t("problem.again"), again));
+    problem.retry === "later" && again && button(t("problem.again"), again),
+  );
 }
 
 /** @typedef {(values: Record<string, string>, key: string, form: HTMLFormElement) => Promise<unknown>} Submit */
@@ -77,7 +102,10 @@ export function form(fields, buttons, submit) {
     } catch (failure) {
       const error = isRetry ? ofRetry(failure) : failure;
       if (!isUnknown(error)) open = null;
-      fill(outcome, problemBox(error, () => onsubmit(), true)).firstElementChild?.scrollIntoView({ block: "nearest" });
+      fill(
+        outcome,
+        problemBox(error, () => onsubmit(), true),
+      ).firstElementChild?.scrollIntoView({ block: "nearest" });
     } finally {
       element.ariaBusy = null;
     }
@@ -91,7 +119,13 @@ export const submit = (label, look = "primary") => h("button", { class: look }, 
 /** Opens a dialog that is gone once it is closed. @param {string} title @param {(close: () => void) => Child} content */
 export function dialog(title, content) {
   const element = h("dialog", { "aria-label": title, onclose: () => element.remove() }, h("h2", {}, title));
-  element.append(h("div", {}, content(() => element.close())));
+  element.append(
+    h(
+      "div",
+      {},
+      content(() => element.close()),
+    ),
+  );
   document.body.append(element);
   element.showModal();
 }
@@ -106,7 +140,8 @@ export function ask(title, fields, write, confirm = submit(title)) {
     form(fields, [confirm, button(t("cancel"), close)], async (given, key, element) => {
       await write(given, key, element);
       close();
-    }));
+    }),
+  );
 }
 
 /** A button that writes at once. @param {Child} label @param {(key: string) => Promise<unknown>} write @param {string} [look] */
@@ -120,10 +155,13 @@ export function action(label, write, look) {
       await write(key);
     } catch (failure) {
       const error = isRetry ? ofRetry(failure) : failure;
-      dialog([...element.childNodes].find((part) => part.textContent)?.textContent ?? element.ariaLabel ?? "", (close) => {
-        const again = () => (close(), run(isUnknown(error) ? key : newKey(), isUnknown(error)));
-        return [problemBox(error, again, true), bar(button(t("close"), close))];
-      });
+      dialog(
+        [...element.childNodes].find((part) => part.textContent)?.textContent ?? element.ariaLabel ?? "",
+        (close) => {
+          const again = () => (close(), run(isUnknown(error) ? key : newKey(), isUnknown(error)));
+          return [problemBox(error, again, true), bar(button(t("close"), close))];
+        },
+      );
     } finally {
       element.ariaBusy = null;
     }
@@ -135,5 +173,13 @@ export function action(label, write, look) {
  * @param {Api["Applied"]} applied */
 export function showWarnings({ warnings }) {
   if (!warnings?.length) return;
-  addEventListener("opened", () => tell(t("saved.warnings"), warnings.map((warning) => h("p", { class: "sentence" }, detail(warning)))), { once: true });
+  addEventListener(
+    "opened",
+    () =>
+      tell(
+        t("saved.warnings"),
+        warnings.map((warning) => h("p", { class: "sentence" }, detail(warning))),
+      ),
+    { once: true },
+  );
 }

@@ -29,7 +29,9 @@ export class BlockReasons {
 
   /** @param {Api["Kept"]} kept */
   seatsOf({ spans }) {
-    return spans.flatMap(({ section, seat, count = 1 }) => Array.from({ length: count }, (_, at) => this.painter.hall.first[section] + seat + at));
+    return spans.flatMap(({ section, seat, count = 1 }) =>
+      Array.from({ length: count }, (_, at) => this.painter.hall.first[section] + seat + at),
+    );
   }
 
   /** Loads the reasons if they may have changed, one request at a time. After a failure, the next call tries again. */
@@ -64,7 +66,10 @@ export class BlockReasons {
         const [letters, fitting] = [[...purpose], Math.floor(width / (size * 0.5))];
         if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || fitting < 4) continue;
         if (!left--) return;
-        const [text, middle] = [letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose, y + step * 0.35 + size / 2];
+        const [text, middle] = [
+          letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose,
+          y + step * 0.35 + size / 2,
+        ];
         // Without the outline, each partial repaint would make the text bolder.
         pen.strokeText(text, x, middle, width);
         pen.fillText(text, x, middle, width);

@@ -7,13 +7,19 @@ import { soleOrganiser } from "./setup/organiser.js";
 
 /** @typedef {number[]} Colour Red, green and blue, from 0 to 255. */
 
-const [WHITE, BLACK, DARK_PANEL] = [[255, 255, 255], [0, 0, 0], [26, 26, 34]];
+const [WHITE, BLACK, DARK_PANEL] = [
+  [255, 255, 255],
+  [0, 0, 0],
+  [26, 26, 34],
+];
 
 export const brand = h("a", { class: "brand", href: "#/" });
 
 /** Returns the relative luminance that WCAG 2 defines. @param {Colour} colour */
 function luminance(colour) {
-  const [red, green, blue] = colour.map((part) => (part <= 10 ? part / 255 / 12.92 : ((part / 255 + 0.055) / 1.055) ** 2.4));
+  const [red, green, blue] = colour.map((part) =>
+    part <= 10 ? part / 255 / 12.92 : ((part / 255 + 0.055) / 1.055) ** 2.4,
+  );
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }
 
@@ -41,8 +47,12 @@ function palette(hex) {
   const colour = [1, 3, 5].map((at) => parseInt(hex.slice(at, at + 2), 16));
   const [light, dark] = [legible(colour, WHITE, 1.4), legible(colour, DARK_PANEL, 2.5)];
   return {
-    "brand-light": light, "on-brand-light": textOn(light), "accent-light": legible(colour, WHITE, 6),
-    "brand-dark": dark, "on-brand-dark": textOn(dark), "accent-dark": legible(colour, DARK_PANEL, 7),
+    "brand-light": light,
+    "on-brand-light": textOn(light),
+    "accent-light": legible(colour, WHITE, 6),
+    "brand-dark": dark,
+    "on-brand-dark": textOn(dark),
+    "accent-dark": legible(colour, DARK_PANEL, 7),
   };
 }
 
@@ -53,7 +63,11 @@ function show({ name, color, logo_id }) {
   for (const [variable, colour] of Object.entries(color ? palette(color) : {})) {
     style.setProperty(`--${variable}`, `#${colour.map((part) => part.toString(16).padStart(2, "0")).join("")}`);
   }
-  fill(brand, logo_id ? h("img", { src: `/v1/uploads/${logo_id}`, alt: "" }) : h("span", { class: "mark" }, icon("ticket")), h("b", {}, name || "Onsale"));
+  fill(
+    brand,
+    logo_id ? h("img", { src: `/v1/uploads/${logo_id}`, alt: "" }) : h("span", { class: "mark" }, icon("ticket")),
+    h("b", {}, name || "Onsale"),
+  );
   dispatchEvent(new Event("theme"));
 }
 

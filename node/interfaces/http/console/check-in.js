@@ -7,16 +7,36 @@ import { bar, card, field, fill, h, quiet, select } from "./dom.js";
 import { detail, seatName, t, time, word } from "./text.js";
 
 /** Tells a number like 12-3-KQFMB from a static or rotating code, and from a name. @param {string} text */
-const kindOf = (text) => (/^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu.test(text.normalize("NFKC")) ? "number" : /^(\S{40,}|\d+-\d+-\d+-\w+\.\d+\.\d+)$/.test(text) ? "code" : "name");
+const kindOf = (text) =>
+  /^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu.test(text.normalize("NFKC"))
+    ? "number"
+    : /^(\S{40,}|\d+-\d+-\d+-\w+\.\d+\.\d+)$/.test(text)
+      ? "code"
+      : "name";
 
 /** @param {Page} page @param {string[]} doors Those of the entry rules. @param {() => unknown} onChange */
 export async function checkInForm({ path, signal, zone }, doors, onChange) {
   const [verdict, matches] = [h("div", { role: "status", class: "stack" }), h("div")];
-  const ticket = h("input", { name: "ticket", required: true, autocomplete: "off", value: sessionStorage.getItem("onsale-code"), "data-focus": true });
+  const ticket = h("input", {
+    name: "ticket",
+    required: true,
+    autocomplete: "off",
+    value: sessionStorage.getItem("onsale-code"),
+    "data-focus": true,
+  });
   sessionStorage.removeItem("onsale-code");
   const identity = h("input", { name: "document", autocomplete: "off" });
-  const gate = h("input", { name: "gate", required: true, autocomplete: "off", list: "doors", value: localStorage.getItem("onsale-gate") ?? doors[0] ?? "main" });
-  const direction = select({ name: "way" }, ["in", "out"].map((way) => [way, t(`gate.${way}`)]));
+  const gate = h("input", {
+    name: "gate",
+    required: true,
+    autocomplete: "off",
+    list: "doors",
+    value: localStorage.getItem("onsale-gate") ?? doors[0] ?? "main",
+  });
+  const direction = select(
+    { name: "way" },
+    ["in", "out"].map((way) => [way, t(`gate.${way}`)]),
+  );
   /** The text whose matches are listed. */
   let query = "";
 
@@ -24,8 +44,15 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   async function find(q) {
     query = q;
     /** @type {Api["DoorMatches"]} */
-    const { tickets, has_more } = q ? await send("POST", `${path}/gate/search`, { q }) : { tickets: [], has_more: false };
-    if (q === query) fill(matches, tickets.length > 0 && h("ul", { class: "rows door-matches" }, tickets.map(row)), has_more && quiet(t("checkin.more")));
+    const { tickets, has_more } = q
+      ? await send("POST", `${path}/gate/search`, { q })
+      : { tickets: [], has_more: false };
+    if (q === query)
+      fill(
+        matches,
+        tickets.length > 0 && h("ul", { class: "rows door-matches" }, tickets.map(row)),
+        has_more && quiet(t("checkin.more")),
+      );
     return tickets.length;
   }
 
@@ -36,25 +63,44 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   }
 
   /** @param {string} id @param {{scan_id: number, gate: string}} scan */
-  const undo = (id, scan) => action(t("checkin.undo"), async (key) => {
-    // Another scanner's ID may be too large for JavaScript. Without one, the node undoes the last scan.
-    const which = Number.isSafeInteger(scan.scan_id) ? { scan_id: scan.scan_id, gate: scan.gate } : {};
-    await send("POST", `${path}/gate/undo`, { ticket: id, ...which }, key);
-    fill(verdict, callout("info", t("checkin.undone")));
-    ticket.focus();
-    await refresh();
-  }, "small");
+  const undo = (id, scan) =>
+    action(
+      t("checkin.undo"),
+      async (key) => {
+        // Another scanner's ID may be too large for JavaScript. Without one, the node undoes the last scan.
+        const which = Number.isSafeInteger(scan.scan_id) ? { scan_id: scan.scan_id, gate: scan.gate } : {};
+        await send("POST", `${path}/gate/undo`, { ticket: id, ...which }, key);
+        fill(verdict, callout("info", t("checkin.undone")));
+        ticket.focus();
+        await refresh();
+      },
+      "small",
+    );
 
   /** @param {Api["DoorMatch"]} one */
   function row({ id, number, place, holder, buyer, scans }) {
     const last = scans.at(-1);
     const isInside = last?.exit === false;
-    return h("li", {},
-      h("div", { class: "grow" }, h("strong", {}, holder || buyer),
+    return h(
+      "li",
+      {},
+      h(
+        "div",
+        { class: "grow" },
+        h("strong", {}, holder || buyer),
         holder && buyer && holder !== buyer && quiet(t("checkin.buyer", { name: buyer })),
         quiet(`${seatName(place)} · ${number}`),
-        last && quiet(badge(t(isInside ? "checkin.inside" : "checkin.left"), isInside ? "good" : ""), ` ${last.gate} · ${time(last.at_ms, zone)}`)),
-      bar(action(t(isInside ? "checkin.exit" : "gate.admit"), (key) => redeem(number, isInside, key), "small"), last && undo(id, last)));
+        last &&
+          quiet(
+            badge(t(isInside ? "checkin.inside" : "checkin.left"), isInside ? "good" : ""),
+            ` ${last.gate} · ${time(last.at_ms, zone)}`,
+          ),
+      ),
+      bar(
+        action(t(isInside ? "checkin.exit" : "gate.admit"), (key) => redeem(number, isInside, key), "small"),
+        last && undo(id, last),
+      ),
+    );
   }
 
   /** @param {string} text @param {boolean} exit @param {string} key */
@@ -63,23 +109,41 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     fill(verdict);
     const [kind, scan] = [kindOf(text), { gate: gate.value, scan_id: parseInt(key.slice(-12), 16) }];
     /** @type {Api["Verdict"]} */
-    const { passes, reason, advice, place, holder, ticket: id } =
-      await send("POST", `${path}/gate/redeem`, { ...scan, exit, document: identity.value.trim() || undefined, [kind]: text }, key);
+    const {
+      passes,
+      reason,
+      advice,
+      place,
+      holder,
+      ticket: id,
+    } = await send(
+      "POST",
+      `${path}/gate/redeem`,
+      { ...scan, exit, document: identity.value.trim() || undefined, [kind]: text },
+      key,
+    );
     const needsDocument = reason === "document_needed";
     identity.value = "";
     ticket.value = needsDocument ? text : "";
     (needsDocument ? identity : ticket).focus();
     if (reason === "already_redeemed") query ||= id;
     const listed = refresh();
-    if (kind === "name" && !id && ["invalid", "ambiguous"].includes(reason) && await listed) {
+    if (kind === "name" && !id && ["invalid", "ambiguous"].includes(reason) && (await listed)) {
       fill(verdict, callout("info", t("checkin.choose")));
       return;
     }
-    fill(verdict, h("div", { class: `verdict ${passes ? "open" : "bad"}` },
-      h("strong", {}, passes ? `✓ ${t(exit ? "checkin.goodbye" : "gate.passes")}` : `✕ ${word("gate", reason)}`),
-      h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")), advice && h("p", { class: "sentence" }, detail(advice)),
-      passes && kind === "number" && !/\p{L}/u.test(text) && h("p", {}, t("gate.date"))),
-    passes && !query && bar(undo(id, scan)));
+    fill(
+      verdict,
+      h(
+        "div",
+        { class: `verdict ${passes ? "open" : "bad"}` },
+        h("strong", {}, passes ? `✓ ${t(exit ? "checkin.goodbye" : "gate.passes")}` : `✕ ${word("gate", reason)}`),
+        h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")),
+        advice && h("p", { class: "sentence" }, detail(advice)),
+        passes && kind === "number" && !/\p{L}/u.test(text) && h("p", {}, t("gate.date")),
+      ),
+      passes && !query && bar(undo(id, scan)),
+    );
   }
 
   /** @type {Api["Privacy"]} */
@@ -88,11 +152,20 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     field(t("gate.ticket"), ticket, t("checkin.hint")),
     real_names && field(t("gate.document"), identity),
     h("div", { class: "pair" }, field(t("column.gate"), gate), field(t("gate.way"), direction)),
-    h("datalist", { id: "doors" }, doors.map((value) => h("option", { value }))),
+    h(
+      "datalist",
+      { id: "doors" },
+      doors.map((value) => h("option", { value })),
+    ),
   ];
-  const search = action(t("checkin.find"), async () => {
-    if (ticket.reportValidity()) fill(verdict, !await find(ticket.value.trim()) && callout("warn", t("checkin.nobody")));
-  }, "large");
+  const search = action(
+    t("checkin.find"),
+    async () => {
+      if (ticket.reportValidity())
+        fill(verdict, !(await find(ticket.value.trim())) && callout("warn", t("checkin.nobody")));
+    },
+    "large",
+  );
   const scanning = form(fields, [submit(t("gate.admit"), "primary large"), search], (given, key) => {
     const text = given.ticket.trim();
     query = kindOf(text) === "name" ? text : "";

@@ -28,7 +28,9 @@ export function curve(title, { x, y = number, least = 2 }) {
   let shown = [];
 
   function list() {
-    const rows = shown.flatMap(({ name, points }) => thinned(points, 30).map((point) => [name, x(point[0]), y(point[1])]));
+    const rows = shown.flatMap(({ name, points }) =>
+      thinned(points, 30).map((point) => [name, x(point[0]), y(point[1])]),
+    );
     fill(numbers, details.open && table(title, [t("curve.series"), t("curve.at"), `#${t("curve.value")}`], rows));
   }
 
@@ -43,20 +45,54 @@ export function curve(title, { x, y = number, least = 2 }) {
     const bottom = lowest < 0 ? -ceiling(-lowest) : 0;
     const height = (/** @type {number} */ value) => ((top - value) / (top - bottom)) * 100;
     const lines = shown.map(({ points }, at) => {
-      const drawn = points.map((point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${height(point[1])}`);
+      const drawn = points.map(
+        (point) => `${right > left ? ((point[0] - left) / (right - left)) * 100 : 50},${height(point[1])}`,
+      );
       return [
-        shown.length === 1 && drawn.length > 1 && svg("polygon", { class: "under", points: `0,${height(0)} ${drawn.join(" ")} 100,${height(0)}` }),
+        shown.length === 1 &&
+          drawn.length > 1 &&
+          svg("polygon", { class: "under", points: `0,${height(0)} ${drawn.join(" ")} 100,${height(0)}` }),
         svg("polyline", { class: `series-${at % 6}`, points: drawn.join(" ") }),
-        drawn.length > 0 && svg("polyline", { class: `series-${at % 6} end`, points: `${drawn.at(-1)} ${drawn.at(-1)}` }),
+        drawn.length > 0 &&
+          svg("polyline", { class: `series-${at % 6} end`, points: `${drawn.at(-1)} ${drawn.at(-1)}` }),
       ];
     });
-    fill(picture,
-      h("div", { class: "plot", role: "img", "aria-label": title },
-        h("div", { class: "y" }, [top, (top + bottom) / 2, bottom].map((value) => h("span", {}, y(value)))),
-        svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none" }, svg("path", { class: "grid", d: "M0 0H100M0 50H100M0 100H100" }), lines),
-        h("div", { class: "x" }, h("span", {}, x(left)), right > left && h("span", {}, x(right)))),
-      shown.length > 1 && h("ul", { class: "legend" }, shown.map(({ name }, at) =>
-        h("li", {}, svg("svg", { class: "stroke", viewBox: "0 0 24 4" }, svg("polyline", { class: `series-${at % 6}`, points: "0,2 24,2" })), name))));
+    fill(
+      picture,
+      h(
+        "div",
+        { class: "plot", role: "img", "aria-label": title },
+        h(
+          "div",
+          { class: "y" },
+          [top, (top + bottom) / 2, bottom].map((value) => h("span", {}, y(value))),
+        ),
+        svg(
+          "svg",
+          { viewBox: "0 0 100 100", preserveAspectRatio: "none" },
+          svg("path", { class: "grid", d: "M0 0H100M0 50H100M0 100H100" }),
+          lines,
+        ),
+        h("div", { class: "x" }, h("span", {}, x(left)), right > left && h("span", {}, x(right))),
+      ),
+      shown.length > 1 &&
+        h(
+          "ul",
+          { class: "legend" },
+          shown.map(({ name }, at) =>
+            h(
+              "li",
+              {},
+              svg(
+                "svg",
+                { class: "stroke", viewBox: "0 0 24 4" },
+                svg("polyline", { class: `series-${at % 6}`, points: "0,2 24,2" }),
+              ),
+              name,
+            ),
+          ),
+        ),
+    );
     if (!numbers.contains(document.activeElement)) list();
   }
   return { element: h("div", { class: "curve" }, picture, details), show };

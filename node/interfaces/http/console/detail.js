@@ -10,11 +10,20 @@ const LENGTH_MAX = 600;
  */
 export function translator(english, translated) {
   /** Returns the patterns with the most fixed text first. @param {string} prefix */
-  const patterns = (prefix) => Object.keys(english).filter((key) => key.startsWith(prefix)).map((key) => {
-    const fixed = english[key].split(/\{\w+\}/);
-    const source = fixed.map((text) => text.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("(.*?)");
-    return { key, names: [...english[key].match(/\{\w+\}/g) ?? []], expression: new RegExp(`^${source}$`), weight: fixed.join("").length };
-  }).sort((one, other) => other.weight - one.weight);
+  const patterns = (prefix) =>
+    Object.keys(english)
+      .filter((key) => key.startsWith(prefix))
+      .map((key) => {
+        const fixed = english[key].split(/\{\w+\}/);
+        const source = fixed.map((text) => text.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("(.*?)");
+        return {
+          key,
+          names: [...(english[key].match(/\{\w+\}/g) ?? [])],
+          expression: new RegExp(`^${source}$`),
+          weight: fixed.join("").length,
+        };
+      })
+      .sort((one, other) => other.weight - one.weight);
   const [sentences, phrases] = [patterns("detail."), patterns("phrase.")];
 
   /** @param {string} text @param {typeof sentences} known @returns {string | undefined} */

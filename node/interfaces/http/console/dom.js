@@ -38,7 +38,8 @@ export function fill(element, ...children) {
   /** @param {Child} child */
   const add = (child) => {
     if (Array.isArray(child)) child.forEach(add);
-    else if (child != null && child !== false && child !== "") made.append(child instanceof Node ? child : String(child));
+    else if (child != null && child !== false && child !== "")
+      made.append(child instanceof Node ? child : String(child));
   };
   add(children);
   element.replaceChildren(made);
@@ -66,7 +67,8 @@ export const button = (label, onclick, look) => h("button", { type: "button", cl
 export const link = (label, href, look) => h("a", { href, class: look }, label);
 
 /** @param {Child} title @param {Child[]} children */
-export const card = (title, ...children) => h("section", { class: "card" }, title ? h("h2", {}, title) : null, children);
+export const card = (title, ...children) =>
+  h("section", { class: "card" }, title ? h("h2", {}, title) : null, children);
 
 /** @param {Child[]} children */
 export const bar = (...children) => h("div", { class: "bar" }, children);
@@ -79,18 +81,28 @@ export const field = (label, control, hint) =>
   h("label", { class: "field" }, h("span", {}, label), control, hint ? h("small", {}, hint) : null);
 
 /** @param {string} label @param {string} name @param {Attributes} attributes @param {string} [hint] */
-export const input = (label, name, attributes = {}, hint) => field(label, h("input", { name, autocomplete: "off", ...attributes }), hint);
+export const input = (label, name, attributes = {}, hint) =>
+  field(label, h("input", { name, autocomplete: "off", ...attributes }), hint);
 
 /** @param {string} label @param {string} name @param {boolean} checked */
-export const check = (label, name, checked) => h("label", { class: "check" }, h("input", { type: "checkbox", name, checked }), label);
+export const check = (label, name, checked) =>
+  h("label", { class: "check" }, h("input", { type: "checkbox", name, checked }), label);
 
 /** @param {Attributes} attributes @param {(string | number)[][]} options Value and label. @param {unknown} [chosen] */
 export const select = (attributes, options, chosen) =>
-  h("select", attributes, options.map(([value, label]) => h("option", { value, selected: String(value) === String(chosen) }, label)));
+  h(
+    "select",
+    attributes,
+    options.map(([value, label]) => h("option", { value, selected: String(value) === String(chosen) }, label)),
+  );
 
 /** @param {[string, Child][]} pairs */
 export const figures = (pairs) =>
-  h("dl", { class: "figures" }, pairs.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
+  h(
+    "dl",
+    { class: "figures" },
+    pairs.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))),
+  );
 
 /** @param {number} share From 0 to 1. */
 export function meter(share) {
@@ -100,4 +112,5 @@ export function meter(share) {
 }
 
 /** Returns a form's texts by name. @param {HTMLFormElement} form @returns {Record<string, string>} */
-export const values = (form) => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+export const values = (form) =>
+  Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));

@@ -23,8 +23,14 @@ function soldCell(events) {
   const counts = events.flatMap(({ seats, phase }) => (seats && phase !== "cancelled" ? [seats] : []));
   const sold = counts.reduce((sum, seats) => sum + seats.sold, 0);
   const capacity = counts.reduce((sum, seats) => sum + seats.total - seats.blocked, 0);
-  return h("div", { class: "event-sold" }, counts.length > 0 && [
-    h("span", {}, h("b", {}, number(sold)), " ", t("catalogue.sold", { capacity })), meter(sold / (capacity || 1))]);
+  return h(
+    "div",
+    { class: "event-sold" },
+    counts.length > 0 && [
+      h("span", {}, h("b", {}, number(sold)), " ", t("catalogue.sold", { capacity })),
+      meter(sold / (capacity || 1)),
+    ],
+  );
 }
 
 /** @param {Listed[]} events */
@@ -40,12 +46,21 @@ function status(events) {
   const open = events.filter(({ phase }) => phase === "open");
   const shown = open[0] ?? events.find(({ phase }) => phase === "announced" || phase === "paused") ?? events[0];
   const badges = eventBadges({
-    phase: shown.phase, sold_out: open.every(({ sold_out }) => sold_out),
-    test_mode: events.some(({ test_mode }) => test_mode), draft: events.every(({ listing }) => listing.draft),
+    phase: shown.phase,
+    sold_out: open.every(({ sold_out }) => sold_out),
+    test_mode: events.some(({ test_mode }) => test_mode),
+    draft: events.every(({ listing }) => listing.draft),
   });
-  if (open.length > 0 && open.length < events.length) badges.firstChild?.replaceWith(badge(t("catalogue.open", { count: open.length }), "dot good"));
-  return h("div", { class: "event-status" }, badges,
-    shown.phase === "announced" && shown.sale_opens_at && h("small", {}, t("catalogue.opens", { time: time(shown.sale_opens_at, shown.time_zone, "day") })));
+  if (open.length > 0 && open.length < events.length)
+    badges.firstChild?.replaceWith(badge(t("catalogue.open", { count: open.length }), "dot good"));
+  return h(
+    "div",
+    { class: "event-status" },
+    badges,
+    shown.phase === "announced" &&
+      shown.sale_opens_at &&
+      h("small", {}, t("catalogue.opens", { time: time(shown.sale_opens_at, shown.time_zone, "day") })),
+  );
 }
 
 /** @param {Listed[]} events One event, or performances of one series. */
@@ -55,14 +70,30 @@ function row(events) {
   const starts = events.flatMap((event) => (event.starts_at ? Date.parse(event.starts_at) : []));
   const isSeries = events.length > 1;
   const when = isSeries
-    ? [icon("repeat"), " ", t("catalogue.dates", { count: events.length }), starts.length > 0 && ` · ${days(Math.min(...starts), Math.max(...starts), time_zone)}`]
+    ? [
+        icon("repeat"),
+        " ",
+        t("catalogue.dates", { count: events.length }),
+        starts.length > 0 && ` · ${days(Math.min(...starts), Math.max(...starts), time_zone)}`,
+      ]
     : moment(starts_at, time_zone);
-  const target = isSeries ? link(title, `#/series/${event_id}`) : h("a", { href: `#/events/${event_id}`, title: dated(title, starts_at) }, title);
-  return h("li", {},
+  const target = isSeries
+    ? link(title, `#/series/${event_id}`)
+    : h("a", { href: `#/events/${event_id}`, title: dated(title, starts_at) }, title);
+  return h(
+    "li",
+    {},
     dateTile(starts_at, time_zone),
     h("div", { class: "event-name" }, target, h("small", {}, when)),
-    h("div", { class: "event-place" }, [venue, listing.city].filter(Boolean).join(", "), h("small", {}, priceRange(events))),
-    status(events), soldCell(events));
+    h(
+      "div",
+      { class: "event-place" },
+      [venue, listing.city].filter(Boolean).join(", "),
+      h("small", {}, priceRange(events)),
+    ),
+    status(events),
+    soldCell(events),
+  );
 }
 
 /** @param {Listed[][]} groups The events of each row. @param {string} label */

@@ -24,14 +24,33 @@ export function applyTheme() {
 export function preferences(more) {
   /** @param {string} name @param {string[][]} options @param {string} chosen @param {() => void} changed */
   const setting = (name, options, chosen, changed) => {
-    const choice = select({ "aria-label": t(name), title: t(name), onchange: () => (localStorage.setItem(`onsale-${name}`, choice.value), changed()) }, options, chosen);
+    const choice = select(
+      {
+        "aria-label": t(name),
+        title: t(name),
+        onchange: () => (localStorage.setItem(`onsale-${name}`, choice.value), changed()),
+      },
+      options,
+      chosen,
+    );
     return choice;
   };
   const themes = ["system", "light", "dark"].map((theme) => [theme, t(`theme.${theme}`)]);
-  return h("div", { class: "preferences" },
-    setting("language", [["en", "English"], ["zh", "中文"]], language, () => location.reload()),
+  return h(
+    "div",
+    { class: "preferences" },
+    setting(
+      "language",
+      [
+        ["en", "English"],
+        ["zh", "中文"],
+      ],
+      language,
+      () => location.reload(),
+    ),
     setting("theme", themes, localStorage.getItem("onsale-theme") ?? "system", applyTheme),
-    more);
+    more,
+  );
 }
 
 /** @param {Page["may"]} may */
@@ -50,34 +69,71 @@ function searchForm(may) {
 export function sidebar(session, may, signOut) {
   const groups = [undefined, "manage", "system"].map((group) => {
     const links = PAGES.filter((page) => page.icon && page.group === group && may(page.right)).map((page) =>
-      h("a", { href: `#/${page.part}`, title: t(`page.${page.name}`), onclick: () => showMenu(false) }, icon(page.icon ?? ""), h("span", {}, t(`page.${page.name}`))));
+      h(
+        "a",
+        { href: `#/${page.part}`, title: t(`page.${page.name}`), onclick: () => showMenu(false) },
+        icon(page.icon ?? ""),
+        h("span", {}, t(`page.${page.name}`)),
+      ),
+    );
     return links.length > 0 && [group && h("p", {}, h("span", {}, t(`nav.${group}`))), links];
   });
   const name = session.name || session.key_id;
   const roles = (session.roles ?? [session.role]).map((role) => word("role", role)).join(" · ");
   /** @param {KeyboardEvent} event */
   const onkeydown = (event) => event.key === "Escape" && (showMenu(false), menuButton.focus());
-  return h("header", { class: "sidebar", onkeydown }, brand, menuButton,
-    h("div", { class: "sidebar-menu" },
+  return h(
+    "header",
+    { class: "sidebar", onkeydown },
+    brand,
+    menuButton,
+    h(
+      "div",
+      { class: "sidebar-menu" },
       searchForm(may),
       h("nav", { "aria-label": t("nav") }, groups),
       preferences(iconButton("keyboard", t("keys"), () => showShortcuts(may))),
-      h("div", { class: "who" },
-        h("a", { href: "#/account", title: t("page.account") }, avatar(name), h("span", {}, h("b", {}, name), h("small", {}, roles))),
-        Object.assign(action([h("span", { class: "unseen" }, t("sign.out")), icon("logout")], signOut, "ghost square"), { title: t("sign.out") }))));
+      h(
+        "div",
+        { class: "who" },
+        h(
+          "a",
+          { href: "#/account", title: t("page.account") },
+          avatar(name),
+          h("span", {}, h("b", {}, name), h("small", {}, roles)),
+        ),
+        Object.assign(
+          action([h("span", { class: "unseen" }, t("sign.out")), icon("logout")], signOut, "ghost square"),
+          { title: t("sign.out") },
+        ),
+      ),
+    ),
+  );
 }
 
 /** Highlights an entry of the sidebar, and closes the phone's menu. @param {string} part */
 export function markCurrent(part) {
-  for (const entry of document.querySelectorAll(".sidebar nav a")) entry.ariaCurrent = entry.getAttribute("href") === `#/${part}` ? "page" : null;
+  for (const entry of document.querySelectorAll(".sidebar nav a"))
+    entry.ariaCurrent = entry.getAttribute("href") === `#/${part}` ? "page" : null;
   showMenu(false);
 }
 
 /** @param {Heading} parts */
 export const heading = ({ title, subtitle, back, badges, actions, tabs }) =>
-  h("div", { class: "heading" },
+  h(
+    "div",
+    { class: "heading" },
     back && link([icon("left"), back[0]], back[1], "back"),
-    h("div", { class: "bar spread" },
-      h("div", { class: "heading-title" }, bar(h("h1", {}, title), badges), subtitle && h("p", { class: "quiet" }, subtitle)),
-      bar(actions)),
-    tabs);
+    h(
+      "div",
+      { class: "bar spread" },
+      h(
+        "div",
+        { class: "heading-title" },
+        bar(h("h1", {}, title), badges),
+        subtitle && h("p", { class: "quiet" }, subtitle),
+      ),
+      bar(actions),
+    ),
+    tabs,
+  );

@@ -24,7 +24,8 @@ function askFor({ event, path, zone }, map, title, fields, verb, body, done, isF
     const failures = [];
     for (const other of series.filter(({ event_id, state }) => event_id !== event.event_id && state === "opened")) {
       await send("POST", `/v1/events/${other.event_id}/${verb}`, body(given), key).catch((error) =>
-        failures.push(h("h3", {}, other.starts_at ? time(other.starts_at, zone) : other.name), problemBox(error, null)));
+        failures.push(h("h3", {}, other.starts_at ? time(other.starts_at, zone) : other.name), problemBox(error, null)),
+      );
     }
     done?.();
     map.reasons.refresh();
@@ -35,17 +36,31 @@ function askFor({ event, path, zone }, map, title, fields, verb, body, done, isF
 
 /** @param {SeatMap} map */
 const reasonField = ({ reasons }) => [
-  input(t("block.purpose"), "purpose", { required: true, maxlength: 80, list: "house-reasons" }, t("block.purpose.hint")),
-  h("datalist", { id: "house-reasons" }, reasons.all.filter((kept) => kept.house_seats).map(({ purpose }) => h("option", { value: purpose }))),
+  input(
+    t("block.purpose"),
+    "purpose",
+    { required: true, maxlength: 80, list: "house-reasons" },
+    t("block.purpose.hint"),
+  ),
+  h(
+    "datalist",
+    { id: "house-reasons" },
+    reasons.all.filter((kept) => kept.house_seats).map(({ purpose }) => h("option", { value: purpose })),
+  ),
   quiet(t("house.hint")),
 ];
 
 /** Selects seats on the map, and offers to block or release them. @param {Page} page @param {SeatMap} map */
 export function blocking(page, map) {
-  const { hall, painter, painter: { chosen } } = map;
+  const {
+    hall,
+    painter,
+    painter: { chosen },
+  } = map;
   const element = h("div", { class: "bar house-actions" });
   let [last, isRange] = [-1, false];
-  for (const name of /** @type {const} */ (["pointerdown", "keydown"])) painter.canvas.addEventListener(name, (event) => (isRange = event.shiftKey), true);
+  for (const name of /** @type {const} */ (["pointerdown", "keydown"]))
+    painter.canvas.addEventListener(name, (event) => (isRange = event.shiftKey), true);
 
   function clear() {
     chosen.clear();
@@ -53,15 +68,34 @@ export function blocking(page, map) {
   }
 
   function show() {
-    const [free, blocked] = [FREE, BLOCKED].map((state) => [...chosen].filter((seat) => hall.state[seat] === state).map((seat) => hall.locate(seat)));
+    const [free, blocked] = [FREE, BLOCKED].map((state) =>
+      [...chosen].filter((seat) => hall.state[seat] === state).map((seat) => hall.locate(seat)),
+    );
     // Seats that are blocked already get the new reason.
     const seats = free.length ? free : blocked;
     const title = free.length ? t("block", { count: free.length }) : t("house.rename");
-    const block = () => askFor(page, map, title, reasonField(map), "block", ({ purpose }) => ({ seats, purpose: purpose.trim() }), clear, free.length > 0);
-    fill(element,
+    const block = () =>
+      askFor(
+        page,
+        map,
+        title,
+        reasonField(map),
+        "block",
+        ({ purpose }) => ({ seats, purpose: purpose.trim() }),
+        clear,
+        free.length > 0,
+      );
+    fill(
+      element,
       seats.length > 0 && button(title, block, free.length ? "primary" : ""),
-      blocked.length > 0 && action(t("unblock", { count: blocked.length }), (key) => send("POST", `${page.path}/unblock`, { seats: blocked }, key).then(clear)),
-      chosen.size > 0 ? button(t("block.none"), clear) : quiet(t("block.hint"), " ", h("span", { class: "house-range" }, t("house.range"))));
+      blocked.length > 0 &&
+        action(t("unblock", { count: blocked.length }), (key) =>
+          send("POST", `${page.path}/unblock`, { seats: blocked }, key).then(clear),
+        ),
+      chosen.size > 0
+        ? button(t("block.none"), clear)
+        : quiet(t("block.hint"), " ", h("span", { class: "house-range" }, t("house.range"))),
+    );
     painter.repaint();
   }
 
@@ -69,7 +103,8 @@ export function blocking(page, map) {
   function pick(seat) {
     const from = isRange && chosen.has(last) ? last : seat;
     if (!chosen.delete(seat)) {
-      for (let at = Math.min(from, seat); at <= Math.max(from, seat); at++) if ([FREE, BLOCKED].includes(hall.state[at])) chosen.add(at);
+      for (let at = Math.min(from, seat); at <= Math.max(from, seat); at++)
+        if ([FREE, BLOCKED].includes(hall.state[at])) chosen.add(at);
     }
     last = seat;
     show();
@@ -92,11 +127,26 @@ function list({ reasons, painter }, actions, around) {
   function row(kept) {
     const { purpose: reason, seats: count, places = [] } = kept;
     const names = places.slice(0, NAMES_SHOWN).map((place) => h("small", {}, t("house.run", place)));
-    return h("li", {},
-      h("div", {}, h("strong", {}, reason), " · ", t("house.count", { count }), names, places.length > NAMES_SHOWN && h("small", {}, "…")),
-      iconButton("pin", t("house.show", { reason }), () => locate(kept)), actions(kept));
+    return h(
+      "li",
+      {},
+      h(
+        "div",
+        {},
+        h("strong", {}, reason),
+        " · ",
+        t("house.count", { count }),
+        names,
+        places.length > NAMES_SHOWN && h("small", {}, "…"),
+      ),
+      iconButton("pin", t("house.show", { reason }), () => locate(kept)),
+      actions(kept),
+    );
   }
-  reasons.onchange = () => refill(element, reasons.all, () => around(reasons.all.length ? h("ul", { class: "rows" }, reasons.all.map(row)) : null));
+  reasons.onchange = () =>
+    refill(element, reasons.all, () =>
+      around(reasons.all.length ? h("ul", { class: "rows" }, reasons.all.map(row)) : null),
+    );
   reasons.onchange();
   return element;
 }
@@ -105,11 +155,15 @@ function list({ reasons, painter }, actions, around) {
 function seatNames(text) {
   let row = "";
   const slashed = text.replace(/(?<=[^/\s,])[,\s]+row\s+([^\s,;/]+)(?:[,\s]+seats?\s+|(?=\s*(?:[,;]|$)))/gi, "/$1/");
-  return slashed.split(/[,，;；、]/).map((name) => name.trim().replace(/\/$/, "")).filter(Boolean).map((name) => {
-    if (/^[\d\s–-]+$/.test(name)) return row + name;
-    row = name.slice(0, name.lastIndexOf("/") + 1);
-    return name;
-  });
+  return slashed
+    .split(/[,，;；、]/)
+    .map((name) => name.trim().replace(/\/$/, ""))
+    .filter(Boolean)
+    .map((name) => {
+      if (/^[\d\s–-]+$/.test(name)) return row + name;
+      row = name.slice(0, name.lastIndexOf("/") + 1);
+      return name;
+    });
 }
 
 /** The panel on an event's overview. @param {Page} page @param {SeatMap} map */
@@ -117,18 +171,42 @@ export function houseSeats(page, map) {
   const mayManage = page.may("events:manage");
   /** @param {Api["Kept"]} kept */
   function release({ purpose, seats }) {
-    const onclick = () => askFor(page, map, t("unblock", { count: seats }), quiet(t("house.release.hint", { reason: purpose })), "unblock", () => ({ purpose }));
-    return mayManage && Object.assign(button(t("house.release"), onclick, "small"), { ariaLabel: `${t("house.release")} ${purpose}` });
+    const onclick = () =>
+      askFor(
+        page,
+        map,
+        t("unblock", { count: seats }),
+        quiet(t("house.release.hint", { reason: purpose })),
+        "unblock",
+        () => ({ purpose }),
+      );
+    return (
+      mayManage &&
+      Object.assign(button(t("house.release"), onclick, "small"), { ariaLabel: `${t("house.release")} ${purpose}` })
+    );
   }
-  const byName = () => askFor(page, map, t("block.named"), [input(t("house.seats"), "names", { required: true }, t("block.named.hint")), reasonField(map)], "block",
-    ({ names, purpose }) => ({ names: seatNames(names), purpose: purpose.trim() }));
+  const byName = () =>
+    askFor(
+      page,
+      map,
+      t("block.named"),
+      [input(t("house.seats"), "names", { required: true }, t("block.named.hint")), reasonField(map)],
+      "block",
+      ({ names, purpose }) => ({ names: seatNames(names), purpose: purpose.trim() }),
+    );
   const fromFile = async () => (await import("./imports/dialog.js")).importDialog(page, "house-seats");
-  return panel({ title: t("house.title"), icon: "lock", hint: t("house.hint") },
+  return panel(
+    { title: t("house.title"), icon: "lock", hint: t("house.hint") },
     list(map, release, (rows) => rows ?? quiet(t("house.none"))),
-    mayManage && bar(button(t("block.named"), byName, "small"), button([icon("sheet"), t("house.import")], fromFile, "small")));
+    mayManage &&
+      bar(button(t("block.named"), byName, "small"), button([icon("sheet"), t("house.import")], fromFile, "small")),
+  );
 }
 
 /** The list at the counter. @param {SeatMap} map @param {(kept: Api["Kept"]) => void} add Puts the next seat in the cart. */
 export const houseSeatsForSale = (map, add) =>
-  list(map, (kept) => kept.house_seats && iconButton("plus", t("house.add", { reason: kept.purpose }), () => add(kept)),
-    (rows) => rows && panel({ title: t("house.title"), icon: "lock", hint: t("house.sell.hint") }, rows));
+  list(
+    map,
+    (kept) => kept.house_seats && iconButton("plus", t("house.add", { reason: kept.purpose }), () => add(kept)),
+    (rows) => rows && panel({ title: t("house.title"), icon: "lock", hint: t("house.sell.hint") }, rows),
+  );

@@ -6,7 +6,8 @@ import { svg } from "./dom.js";
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 
 /** @param {number} x @param {number} y @param {number} width @param {number} height */
-const box = (x, y, width, height) => `M${x + 2} ${y}h${width - 4}q2 0 2 2v${height - 4}q0 2-2 2h${4 - width}q-2 0-2-2v${4 - height}q0-2 2-2z`;
+const box = (x, y, width, height) =>
+  `M${x + 2} ${y}h${width - 4}q2 0 2 2v${height - 4}q0 2-2 2h${4 - width}q-2 0-2-2v${4 - height}q0-2 2-2z`;
 
 /** @param {number[]} places The x and y of each dot. */
 const dots = (...places) => places.map((x, at) => (at % 2 ? "" : circle(x, places[at + 1], 0.9))).join("");
@@ -84,4 +85,5 @@ const PATHS = {
 };
 
 /** Returns a decorative icon. @param {string} name An icon's name, or the data of a path. */
-export const icon = (name) => svg("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, svg("path", { d: PATHS[name] ?? name }));
+export const icon = (name) =>
+  svg("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, svg("path", { d: PATHS[name] ?? name }));

@@ -10,22 +10,33 @@ import { dated, momentOf, t, time } from "./text.js";
 const DAY_MS = 86400000;
 
 /** @param {string} text */
-const doorsIn = (text) => text.split(/[,;，；、]/).map((door) => door.trim()).filter(Boolean);
+const doorsIn = (text) =>
+  text
+    .split(/[,;，；、]/)
+    .map((door) => door.trim())
+    .filter(Boolean);
 
 /** @param {string} name */
-const folded = (name) => name.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+const folded = (name) =>
+  name
+    .normalize("NFKD")
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, "");
 
 /** Shows a pairing code until a phone has used it or it has expired.
  * @param {Api["NewPairing"]} made @param {() => Promise<Api["Pairing"][]>} refresh */
 function showCode({ pairing, link, qr, problem }, refresh) {
   const guide = h("a", { href: "#/phone-guide", target: "_blank" }, t("page.phone-guide"));
   const status = h("div", { role: "status" });
-  const code = h("div", { class: "stack" },
+  const code = h(
+    "div",
+    { class: "stack" },
     problem && callout("warn", h("p", {}, t(`pairing.${problem}`, { address: link.split("#")[0] })), guide),
     h("img", { class: "pairing-code", src: `data:image/svg+xml,${encodeURIComponent(qr)}`, alt: t("pairing.code") }),
     h("p", {}, t("pairing.scan")),
     h("div", { class: "pairing-link" }, copyable(link)),
-    quiet(t("pairing.iphone", { address: link.split("#")[0] })));
+    quiet(t("pairing.iphone", { address: link.split("#")[0] })),
+  );
   dialog(pairing.name, (close) => h("div", { class: "stack" }, code, status, bar(button(t("close"), close))));
   const timer = setInterval(async () => {
     if (!code.isConnected) return clearInterval(timer);
@@ -40,35 +51,64 @@ function showCode({ pairing, link, qr, problem }, refresh) {
 /** @param {Page} page @param {string[]} doors Those of the entry rules. @param {Api["EventEntry"][]} events
  * @param {() => Promise<Api["Pairing"][]>} refresh */
 function pair({ event, zone }, doors, events, refresh) {
-  const others = events.filter((one) => one.event_id !== event.event_id && one.organiser === event.organiser
-    && !(Date.parse(one.ends_at ?? one.starts_at ?? "") < now() - DAY_MS));
+  const others = events.filter(
+    (one) =>
+      one.event_id !== event.event_id &&
+      one.organiser === event.organiser &&
+      !(Date.parse(one.ends_at ?? one.starts_at ?? "") < now() - DAY_MS),
+  );
   const offered = [event, ...others];
   const warning = h("div", { role: "status" });
   /** @param {{target: HTMLInputElement}} typing */
   function oninput({ target }) {
-    const unknown = doorsIn(target.value).filter((name) => doors.length && !doors.some((door) => folded(name).startsWith(folded(door))));
+    const unknown = doorsIn(target.value).filter(
+      (name) => doors.length && !doors.some((door) => folded(name).startsWith(folded(door))),
+    );
     fill(warning, unknown.length > 0 && callout("warn", t("pairing.doors.unknown", { doors: unknown.join(", ") })));
   }
   const fields = [
     input(t("pairing.name"), "name", { required: true, maxlength: 64 }, t("pairing.name.hint")),
-    input(t("pairing.doors"), "doors", { oninput }, doors.length ? t("pairing.doors.known", { doors: doors.join(", ") }) : t("pairing.doors.hint")),
+    input(
+      t("pairing.doors"),
+      "doors",
+      { oninput },
+      doors.length ? t("pairing.doors.known", { doors: doors.join(", ") }) : t("pairing.doors.hint"),
+    ),
     warning,
-    h("fieldset", {}, h("legend", {}, t("pairing.events")), h("div", { class: "pairing-events" },
-      offered.map((one) => check(dated(one.name, one.starts_at_local), `event-${one.event_id}`, one === event)))),
+    h(
+      "fieldset",
+      {},
+      h("legend", {}, t("pairing.events")),
+      h(
+        "div",
+        { class: "pairing-events" },
+        offered.map((one) => check(dated(one.name, one.starts_at_local), `event-${one.event_id}`, one === event)),
+      ),
+    ),
     input(t("pairing.until"), "until", { type: "datetime-local" }, t("pairing.until.hint")),
   ];
-  ask(t("pairing.add"), fields, async (given, key) => {
-    const made = await send("POST", "/v1/gate/pairings", {
-      name: given.name,
-      events: offered.map((one) => one.event_id).filter((id) => given[`event-${id}`]),
-      doors: doorsIn(given.doors),
-      until: given.until ? momentOf(given.until, zone) : undefined,
-      console_url: url("/"),
-    }, key);
-    await refresh().catch(() => {});
-    // The form's dialog closes first, so that the focus returns to the page afterwards.
-    setTimeout(() => showCode(made, refresh));
-  }, submit(t("pairing.show")));
+  ask(
+    t("pairing.add"),
+    fields,
+    async (given, key) => {
+      const made = await send(
+        "POST",
+        "/v1/gate/pairings",
+        {
+          name: given.name,
+          events: offered.map((one) => one.event_id).filter((id) => given[`event-${id}`]),
+          doors: doorsIn(given.doors),
+          until: given.until ? momentOf(given.until, zone) : undefined,
+          console_url: url("/"),
+        },
+        key,
+      );
+      await refresh().catch(() => {});
+      // The form's dialog closes first, so that the focus returns to the page afterwards.
+      setTimeout(() => showCode(made, refresh));
+    },
+    submit(t("pairing.show")),
+  );
 }
 
 /** @param {Page} page @param {string[]} doors */
@@ -79,24 +119,48 @@ export async function phones(page, doors) {
   const list = h("div");
 
   /** @param {Api["Pairing"]} one */
-  const revoke = (one) => ask(t("pairing.revoke", { name: one.name }), h("p", {}, t("pairing.revoke.hint")), async (_, key) => {
-    await send("DELETE", `/v1/keys/${one.key_id}`, undefined, key);
-    await refresh().catch(() => {});
-  }, submit(t("access.revoke"), "danger"));
+  const revoke = (one) =>
+    ask(
+      t("pairing.revoke", { name: one.name }),
+      h("p", {}, t("pairing.revoke.hint")),
+      async (_, key) => {
+        await send("DELETE", `/v1/keys/${one.key_id}`, undefined, key);
+        await refresh().catch(() => {});
+      },
+      submit(t("access.revoke"), "danger"),
+    );
 
   /** @param {Api["Pairing"]} one */
-  const row = (one) => h("li", {},
-    h("div", { class: "grow" }, h("strong", {}, one.name),
-      quiet(t("pairing.limits", { doors: one.doors.join(", ") || t("pairing.doors.all"), events: one.events.length, until: time(one.until, page.zone, "start") }))),
-    badge(t(`pairing.${one.status}`), one.status === "paired" ? "good" : "warn"),
-    button(t("access.revoke"), () => revoke(one), "small"));
+  const row = (one) =>
+    h(
+      "li",
+      {},
+      h(
+        "div",
+        { class: "grow" },
+        h("strong", {}, one.name),
+        quiet(
+          t("pairing.limits", {
+            doors: one.doors.join(", ") || t("pairing.doors.all"),
+            events: one.events.length,
+            until: time(one.until, page.zone, "start"),
+          }),
+        ),
+      ),
+      badge(t(`pairing.${one.status}`), one.status === "paired" ? "good" : "warn"),
+      button(t("access.revoke"), () => revoke(one), "small"),
+    );
 
   /** @returns {Promise<Api["Pairing"][]>} */
   async function refresh() {
     /** @type {Api["PairingList"]} */
     const { pairings } = await get("/v1/gate/pairings", page.signal);
     const here = pairings.filter((one) => one.events.includes(page.event.event_id));
-    refill(list, here, () => (here.length ? h("ul", { class: "rows pairings" }, here.map(row)) : empty("scan", t("pairing.none"), t("pairing.none.hint"))));
+    refill(list, here, () =>
+      here.length
+        ? h("ul", { class: "rows pairings" }, here.map(row))
+        : empty("scan", t("pairing.none"), t("pairing.none.hint")),
+    );
     return pairings;
   }
   const [{ events }] = await Promise.all([get("/v1/gate/device", page.signal), repeat(page.signal, 10000, refresh)]);

@@ -21,20 +21,37 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? h("code",
 async function confirmClock(node) {
   const path = `/v1/nodes/${node}/clock`;
   const { proposed_time } = await get(path);
-  const times = figures([[t("problems.clock.server"), moment(proposed_time, ownZone)], [t("problems.clock.own"), moment(new Date().toISOString(), ownZone)]]);
-  ask(t("problems.clock.confirm"), [times, quiet(t("problems.clock.hint"))],
-    (_, key) => send("POST", `${path}/confirm`, { time: new Date().toISOString() }, key).then(() => notify(t("done"))));
+  const times = figures([
+    [t("problems.clock.server"), moment(proposed_time, ownZone)],
+    [t("problems.clock.own"), moment(new Date().toISOString(), ownZone)],
+  ]);
+  ask(t("problems.clock.confirm"), [times, quiet(t("problems.clock.hint"))], (_, key) =>
+    send("POST", `${path}/confirm`, { time: new Date().toISOString() }, key).then(() => notify(t("done"))),
+  );
 }
 
 /** @param {Api["PlatformProblem"]} problem @param {Page["may"]} may */
 const entry = ({ kind, urgent, nodes, title, cause, remedy }, may) =>
-  callout(urgent ? "bad" : "warn", h("strong", {}, title), h("p", {}, cause), h("p", {}, h("b", {}, t("problems.remedy")), withCode(remedy)),
-    kind === "clock_provisional" && may("nodes:manage") &&
-      bar(nodes.map((node) => action(t("problems.clock.check", { node: String(node) }), () => confirmClock(node), "primary"))));
+  callout(
+    urgent ? "bad" : "warn",
+    h("strong", {}, title),
+    h("p", {}, cause),
+    h("p", {}, h("b", {}, t("problems.remedy")), withCode(remedy)),
+    kind === "clock_provisional" &&
+      may("nodes:manage") &&
+      bar(
+        nodes.map((node) =>
+          action(t("problems.clock.check", { node: String(node) }), () => confirmClock(node), "primary"),
+        ),
+      ),
+  );
 
 /** @param {Api["ProblemEmails"]} emails @param {Page["may"]} may */
 function emailNote({ state, recipients, error }, may) {
-  const [text, page] = [t(`problems.emails.${state}`, { to: recipients.join(", "), error: error ?? "" }), FIXED_ON[state]];
+  const [text, page] = [
+    t(`problems.emails.${state}`, { to: recipients.join(", "), error: error ?? "" }),
+    FIXED_ON[state],
+  ];
   return page ? callout("info", text, " ", may("keys:manage") && link(t("problems.fix"), `#/${page}`)) : quiet(text);
 }
 
@@ -43,8 +60,16 @@ export async function problemList({ signal, may }, namesRecipients) {
   if (!may("nodes:read")) return null;
   const list = h("section", { class: "stack live platform-problems", "aria-label": t("problems") });
   // During an upgrade, a proxy may pass the request to a node without this route.
-  await repeat(signal, 4000, () => read(signal).then(({ problems, emails }) => refill(list, [problems, emails], () =>
-    [problems.map((problem) => entry(problem, may)), (namesRecipients || emails.state in FIXED_ON) && emailNote(emails, may)]), () => {}));
+  await repeat(signal, 4000, () =>
+    read(signal).then(
+      ({ problems, emails }) =>
+        refill(list, [problems, emails], () => [
+          problems.map((problem) => entry(problem, may)),
+          (namesRecipients || emails.state in FIXED_ON) && emailNote(emails, may),
+        ]),
+      () => {},
+    ),
+  );
   return list;
 }
 
@@ -56,8 +81,12 @@ export function problemBanner() {
     await Promise.resolve();
     if (!banner.isConnected) return removed.abort();
     const found = await read(removed.signal).catch(() => null);
-    const titles = found?.problems.filter(({ urgent }) => urgent).map(({ title }) => title).join(" · ");
-    if (found) refill(banner, titles, () => Boolean(titles) && link([icon("alert"), titles, icon("right")], "#/cluster"));
+    const titles = found?.problems
+      .filter(({ urgent }) => urgent)
+      .map(({ title }) => title)
+      .join(" · ");
+    if (found)
+      refill(banner, titles, () => Boolean(titles) && link([icon("alert"), titles, icon("right")], "#/cluster"));
   });
   return banner;
 }

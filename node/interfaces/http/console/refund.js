@@ -11,7 +11,7 @@ import { minorUnits } from "./till/amount.js";
 
 /** @param {OrderView} view @param {Api["Applied"]} applied @param {string} [notice] */
 function done({ page }, { warnings }, notice) {
-  notify(warnings?.length ? t("order.reason.lost") : notice ?? t("done"));
+  notify(warnings?.length ? t("order.reason.lost") : (notice ?? t("done")));
   page.reload();
 }
 
@@ -20,9 +20,17 @@ async function voidSale(view) {
   const { path, order, tariff } = view;
   const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
   await settlement.quote(t("refund.void"), { terms: "void" });
-  const seats = h("div", { class: "inset" }, order.tickets.map((ticket) => line(seatName(ticket.place), typeName(tariff, ticket.ticket_type))));
-  ask(t("refund.void"), [quiet(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
-    async ({ reason }, key) => done(view, await settlement.send(reason, key), settlement.instruction), settlement.confirm);
+  const seats = h(
+    "div",
+    { class: "inset" },
+    order.tickets.map((ticket) => line(seatName(ticket.place), typeName(tariff, ticket.ticket_type))),
+  );
+  ask(
+    t("refund.void"),
+    [quiet(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
+    async ({ reason }, key) => done(view, await settlement.send(reason, key), settlement.instruction),
+    settlement.confirm,
+  );
 }
 
 /** @param {OrderView} view */
@@ -30,7 +38,12 @@ async function refundTickets(view) {
   const { page, path } = view;
   const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
   const [choice, reason, hint] = [ticketChoice(view, update), reasonField("", false), quiet()];
-  const ways = segmented(t("refund.terms"), "terms", ["policy", "full", "none"].map((name) => [name, t(`refund.terms.${name}`)]), "policy");
+  const ways = segmented(
+    t("refund.terms"),
+    "terms",
+    ["policy", "full", "none"].map((name) => [name, t(`refund.terms.${name}`)]),
+    "policy",
+  );
   ways.addEventListener("change", update);
 
   /** @returns {Promise<void>} */
@@ -39,31 +52,46 @@ async function refundTickets(view) {
     reason.querySelector("input")?.toggleAttribute("required", terms !== "policy");
     fill(hint, t(`refund.terms.${terms}.hint`));
     if (!places.length) settlement.clear(t("refund.title"), quiet(t("refund.select")));
-    else if (terms === "none") settlement.offer(t("refund.cancel", { count: places.length }), `${path}/void`, { places });
+    else if (terms === "none")
+      settlement.offer(t("refund.cancel", { count: places.length }), `${path}/void`, { places });
     else await settlement.quote(t("refund.confirm", { count: places.length }), { terms, places });
   }
 
   await update();
-  ask(t("refund.title"), [choice.element, page.may("money:refund") && ways, hint, settlement.element, reason],
-    async (given, key) => done(view, await settlement.send(given.reason, key), settlement.instruction), settlement.confirm);
+  ask(
+    t("refund.title"),
+    [choice.element, page.may("money:refund") && ways, hint, settlement.element, reason],
+    async (given, key) => done(view, await settlement.send(given.reason, key), settlement.instruction),
+    settlement.confirm,
+  );
 }
 
 /** @param {OrderView} view */
 function goodwill(view) {
   const hint = t("order.goodwill.hint", { amount: money(view.order.refundable, view.tariff) });
-  ask(t("order.goodwill"), [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField()], async (given, key) => {
-    const minor = minorUnits(given.amount, view.tariff.decimals);
-    // The server says what is wrong with any other text.
-    const amount = Number.isNaN(minor) ? given.amount : plainAmount(minor, view.tariff);
-    done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: given.reason }, key));
-  }, submit(t("money.refund"), "danger"));
+  ask(
+    t("order.goodwill"),
+    [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField()],
+    async (given, key) => {
+      const minor = minorUnits(given.amount, view.tariff.decimals);
+      // The server says what is wrong with any other text.
+      const amount = Number.isNaN(minor) ? given.amount : plainAmount(minor, view.tariff);
+      done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: given.reason }, key));
+    },
+    submit(t("money.refund"), "danger"),
+  );
 }
 
 /** @param {OrderView} view */
 export async function refundButtons(view) {
   const { page, path, order } = view;
   const mayChange = page.may("counter:sell") && order.tickets.length > 0;
-  const isVoidable = mayChange && await send("POST", `${path}/counter-refund/quote`, { terms: "void" }).then(() => true, () => false);
+  const isVoidable =
+    mayChange &&
+    (await send("POST", `${path}/counter-refund/quote`, { terms: "void" }).then(
+      () => true,
+      () => false,
+    ));
   return [
     isVoidable && action(t("refund.void"), () => voidSale(view)),
     mayChange && action(t("refund.title"), () => refundTickets(view)),
@@ -74,6 +102,13 @@ export async function refundButtons(view) {
 
 /** Edits the reason for one of the order's `reversals`. @param {OrderView} view @param {number} index */
 export const reasonButton = (view, index) =>
-  view.page.may("money:refund") && iconButton("edit", t("order.reason.edit"), () =>
-    ask(t("order.reason.edit"), reasonField(view.order.reversals?.[index]?.note, false),
-      async ({ reason }, key) => done(view, await send("PUT", `${view.path}/reversals/${index}/note`, { note: reason }, key)), submit(t("save"))));
+  view.page.may("money:refund") &&
+  iconButton("edit", t("order.reason.edit"), () =>
+    ask(
+      t("order.reason.edit"),
+      reasonField(view.order.reversals?.[index]?.note, false),
+      async ({ reason }, key) =>
+        done(view, await send("PUT", `${view.path}/reversals/${index}/note`, { note: reason }, key)),
+      submit(t("save")),
+    ),
+  );

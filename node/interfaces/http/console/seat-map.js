@@ -37,10 +37,13 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   let described = -1;
 
   function loadLabels() {
-    labelled ??= get(path, signal).then((/** @type {Api["Layout"]} */ layout) => {
-      hall.label(layout.sections);
-      painter.repaint();
-    }, () => (labelled = undefined));
+    labelled ??= get(path, signal).then(
+      (/** @type {Api["Layout"]} */ layout) => {
+        hall.label(layout.sections);
+        painter.repaint();
+      },
+      () => (labelled = undefined),
+    );
     return labelled;
   }
 
@@ -50,7 +53,9 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
     if (seat >= 0 || painter.isZoomed || hall.size <= LABELLED_AT_ONCE) loadLabels();
     const labels = hall.nameOf(seat);
     const marks = MARKS.map((mark) => hall.seats[seat]?.[mark] && t(`map.mark.${mark}`));
-    const parts = labels ? [t("map.seat", labels), hall.categories[hall.category[seat]]?.name, ...marks, stateOf?.(seat)] : [t("map.hint")];
+    const parts = labels
+      ? [t("map.seat", labels), hall.categories[hall.category[seat]]?.name, ...marks, stateOf?.(seat)]
+      : [t("map.hint")];
     const text = parts.filter(Boolean).join(" · ");
     // Screen readers would repeat a text that is written again.
     if (under.textContent !== text) fill(under, text);
@@ -66,8 +71,13 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   followPointers(painter, pick, describe);
   painter.onpaint = () => (onpaint?.(), describe(described));
   describe(-1);
-  const tools = h("div", { class: "tools" },
-    iconButton("plus", t("map.in"), keys["+"]), iconButton("minus", t("map.out"), keys["-"]), iconButton("fit", t("map.fit"), keys[0]));
+  const tools = h(
+    "div",
+    { class: "tools" },
+    iconButton("plus", t("map.in"), keys["+"]),
+    iconButton("minus", t("map.out"), keys["-"]),
+    iconButton("fit", t("map.fit"), keys[0]),
+  );
   return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), under), hall, painter };
 }
 
@@ -81,7 +91,11 @@ export async function hallPreview(path, signal) {
 
 /** @param {Page} page @param {(seat: number) => void} onpick */
 export async function seatMap(page, onpick) {
-  const { element, hall, painter } = await labelledMap(`${page.path}/layout`, page.signal, { onpick, stateOf, onpaint: () => reasons.paint() });
+  const { element, hall, painter } = await labelledMap(`${page.path}/layout`, page.signal, {
+    onpick,
+    stateOf,
+    onpaint: () => reasons.paint(),
+  });
   /** @type {BlockReasons} */
   const reasons = new BlockReasons(page, painter);
   const counts = h("div");
@@ -96,7 +110,11 @@ export async function seatMap(page, onpick) {
 
   function showCounts() {
     const rows = () => hall.sections.map(({ name }, section) => [name, ...hall.countsOf(section).map(number)]);
-    fill(counts, details.open && table(t("map.table"), [t("column.section"), ...STATES.map((state) => `#${t(`seat.${state}`)}`)], rows()));
+    fill(
+      counts,
+      details.open &&
+        table(t("map.table"), [t("column.section"), ...STATES.map((state) => `#${t(`seat.${state}`)}`)], rows()),
+    );
   }
 
   element.classList.add("live");
@@ -128,7 +146,7 @@ export async function seatMap(page, onpick) {
 }
 
 /** Colours available seats by price band. The others are grey, and differ by shape.
- * @param {Hall} hall @param {Api["Tariff"]} [tariff] @returns {[import("./painter.js").Colouring, LegendEntry[]]} */
+ * @param {Hall} hall @param {Api["Tariff"]} [tariff] @returns {[Seating.Colouring, LegendEntry[]]} */
 export function byPrice(hall, tariff) {
   const colours = hall.categories.map(({ color }, at) => (color === COLOURLESS ? PALETTE[at % PALETTE.length] : color));
   /** @type {LegendEntry[]} */
@@ -137,19 +155,26 @@ export function byPrice(hall, tariff) {
     return [colours[at], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
   });
   for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), TAKEN]);
-  return [{
-    colours: [TAKEN, ...colours],
-    of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
-    ofArea: (section) => (hall.countsOf(section)[FREE] ? hall.sections[section].category + 1 : 0),
-  }, entries];
+  return [
+    {
+      colours: [TAKEN, ...colours],
+      of: (seat) => (hall.state[seat] === FREE ? hall.category[seat] + 1 : 0),
+      ofArea: (section) => (hall.countsOf(section)[FREE] ? hall.sections[section].category + 1 : 0),
+    },
+    entries,
+  ];
 }
 
 /** @param {LegendEntry[]} entries */
 export function legend(entries) {
-  return h("ul", { class: "legend" }, entries.map(([look, label, colour]) => {
-    const sign = h("i", { class: STATES.includes(look) ? look : null });
-    if (!STATES.includes(look)) sign.style.backgroundColor = look;
-    if (colour) sign.style.setProperty(`--${look}`, colour);
-    return h("li", {}, sign, label);
-  }));
+  return h(
+    "ul",
+    { class: "legend" },
+    entries.map(([look, label, colour]) => {
+      const sign = h("i", { class: STATES.includes(look) ? look : null });
+      if (!STATES.includes(look)) sign.style.backgroundColor = look;
+      if (colour) sign.style.setProperty(`--${look}`, colour);
+      return h("li", {}, sign, label);
+    }),
+  );
 }

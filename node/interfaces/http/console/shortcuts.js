@@ -13,9 +13,19 @@ const searchBox = () => /** @type {HTMLInputElement} */ (document.querySelector(
 /** @param {Page["may"]} may */
 export function showShortcuts(may) {
   const pages = [...PAGES, ...EVENT_PAGES].filter(({ key, right }) => key && may(right));
-  const rows = pages.map((page) => [`g ${page.key}`, (EVENT_PAGES.includes(page) ? `${t("column.event")}: ` : "") + t(`page.${page.name}`)]);
+  const rows = pages.map((page) => [
+    `g ${page.key}`,
+    (EVENT_PAGES.includes(page) ? `${t("column.event")}: ` : "") + t(`page.${page.name}`),
+  ]);
   const all = [["/", searchBox().placeholder], ["?", t("keys")], ...rows, ["← ↑ → ↓ Page Enter + − 0", t("keys.map")]];
-  tell(t("keys"), table(t("keys"), [t("keys.key"), t("keys.does")], all.map(([key, does]) => [h("kbd", {}, key), does])));
+  tell(
+    t("keys"),
+    table(
+      t("keys"),
+      [t("keys.key"), t("keys.does")],
+      all.map(([key, does]) => [h("kbd", {}, key), does]),
+    ),
+  );
 }
 
 let goAt = 0;
@@ -33,7 +43,9 @@ export function runShortcut(event, may) {
   } else if (event.key === "?") showShortcuts(may);
   else if (Date.now() - wentAt < SECOND_KEY_MS) {
     const ofEvent = /^#\/events\/\d+/.exec(location.hash)?.[0];
-    const [page, eventPage] = [PAGES, EVENT_PAGES].map((pages) => pages.find(({ key, right }) => key === event.key && may(right)));
+    const [page, eventPage] = [PAGES, EVENT_PAGES].map((pages) =>
+      pages.find(({ key, right }) => key === event.key && may(right)),
+    );
     if (eventPage && ofEvent) location.hash = `${ofEvent}/${eventPage.part}`;
     else if (page) location.hash = `#/${page.part}`;
   }

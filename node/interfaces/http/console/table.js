@@ -19,11 +19,26 @@ export function table(caption, headings, rows, totals) {
   /** @param {number} at */
   const look = (at) => (headings[at].startsWith("#") ? "figure" : headings[at] ? null : "actions");
   /** @param {Child[]} cells */
-  const row = (cells) => h("tr", {}, cells.map((cell, at) => h("td", { "data-label": names[at], class: look(at) }, cell)));
+  const row = (cells) =>
+    h(
+      "tr",
+      {},
+      cells.map((cell, at) => h("td", { "data-label": names[at], class: look(at) }, cell)),
+    );
   /** @param {string} name @param {number} at */
-  const heading = (name, at) => h("th", { scope: "col", class: look(at) }, name || h("span", { class: "unseen" }, t("actions")));
-  return h("div", { class: "table", role: "group", "aria-label": caption, tabindex: 0 },
-    h("table", {}, h("thead", {}, h("tr", {}, names.map(heading))), h("tbody", {}, rows.map(row)), totals && h("tfoot", {}, row(totals))));
+  const heading = (name, at) =>
+    h("th", { scope: "col", class: look(at) }, name || h("span", { class: "unseen" }, t("actions")));
+  return h(
+    "div",
+    { class: "table", role: "group", "aria-label": caption, tabindex: 0 },
+    h(
+      "table",
+      {},
+      h("thead", {}, h("tr", {}, names.map(heading))),
+      h("tbody", {}, rows.map(row)),
+      totals && h("tfoot", {}, row(totals)),
+    ),
+  );
 }
 
 /** Returns a report's rows as objects. @param {Api["Table"]} report @returns {Record<string, any>[]} */
@@ -33,7 +48,11 @@ export const records = (report, rows = report.rows) =>
 /** Says an account of the books in words: `partner:3`, `tax:7`, `organiser`. @param {string} name @param {string} title */
 function account(name, title) {
   const [kind, which] = name.split(":");
-  return name === "partner:0" ? t("account.counter") : kind === "partner" ? title : word("account", kind).replace("{which}", which);
+  return name === "partner:0"
+    ? t("account.counter")
+    : kind === "partner"
+      ? title
+      : word("account", kind).replace("{which}", which);
 }
 
 /** @param {Api["Column"]} column @param {Record<string, any>} record @param {string} zone @returns {Child} */
@@ -58,11 +77,17 @@ function cell({ name, kind }, record, zone) {
 export function reportTable(report, caption, { names, first } = {}) {
   const hidden = report.about.report === "settlement" ? ["currency", "name"] : ["currency"];
   const columns = report.columns.filter(({ name }) => (names ? names.includes(name) : !hidden.includes(name)));
-  const headings = columns.map(({ name, kind }) => (kind === "text" || kind === "moment" ? "" : "#") + word("column", name));
+  const headings = columns.map(
+    ({ name, kind }) => (kind === "text" || kind === "moment" ? "" : "#") + word("column", name),
+  );
   /** @param {Record<string, any>} record */
-  const cells = (record) => columns.map((column) =>
-    // The report has one state for every order without tickets.
-    (report.about.report === "orders" && column.name === "state" && record.state === "cancelled" ? badge(t("orders.ended")) : cell(column, record, report.about.zone)));
+  const cells = (record) =>
+    columns.map((column) =>
+      // The report has one state for every order without tickets.
+      report.about.report === "orders" && column.name === "state" && record.state === "cancelled"
+        ? badge(t("orders.ended"))
+        : cell(column, record, report.about.zone),
+    );
   const rows = records(report).map((record) => (first ? [first(record), ...cells(record).slice(1)] : cells(record)));
   const totals = cells(records(report, [report.totals])[0]);
   const isSummed = totals.some((total) => total !== null) && !report.next_page;
@@ -71,6 +96,20 @@ export function reportTable(report, caption, { names, first } = {}) {
 
 /** Links to the rows of the screen as files. @param {string} path @param {Record<string, unknown>} filter */
 export const exportLinks = (path, filter, label = t("export")) =>
-  h("span", { class: "exports" }, icon("download"), label,
+  h(
+    "span",
+    { class: "exports" },
+    icon("download"),
+    label,
     ["xlsx", "csv", "ndjson"].map((format) =>
-      h("a", { href: withQuery(path, { ...filter, format }), download: true, "aria-label": `${label} ${format.toUpperCase()}` }, format.toUpperCase())));
+      h(
+        "a",
+        {
+          href: withQuery(path, { ...filter, format }),
+          download: true,
+          "aria-label": `${label} ${format.toUpperCase()}`,
+        },
+        format.toUpperCase(),
+      ),
+    ),
+  );

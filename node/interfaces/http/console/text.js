@@ -4,17 +4,24 @@ import { url } from "./api.js";
 import { translator } from "./detail.js";
 import { h } from "./dom.js";
 
-const chosen = localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
+const chosen =
+  localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
 export const language = chosen.startsWith("zh") ? "zh" : "en";
 /** The browser's own region, where it speaks the language. */
 const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
 /** @type {Record<string, string>[]} */
-const [texts, english] = await Promise.all([...new Set([language, "en"])].map(async (tag) => (await fetch(url(`/console/text/${tag}.json`))).json()));
+const [texts, english] = await Promise.all(
+  [...new Set([language, "en"])].map(async (tag) => (await fetch(url(`/console/text/${tag}.json`))).json()),
+);
 const translate = english && translator(english, texts);
 
 /** Returns a sentence of the API in the reader's language, or unchanged if there is no translation. @param {string} sentence */
-export const detail = (sentence) => sentence.split("\n").map((line) => translate?.(line) ?? line).join("\n");
+export const detail = (sentence) =>
+  sentence
+    .split("\n")
+    .map((line) => translate?.(line) ?? line)
+    .join("\n");
 
 /** @param {string} key */
 export const has = (key) => key in texts;
@@ -48,7 +55,8 @@ const formats = new Map();
 const format = (key, make) => formats.get(key) ?? formats.set(key, make()).get(key);
 
 /** @param {number} value */
-export const number = (value) => format("number", () => new Intl.NumberFormat(locale, { maximumFractionDigits: 1 })).format(value);
+export const number = (value) =>
+  format("number", () => new Intl.NumberFormat(locale, { maximumFractionDigits: 1 })).format(value);
 
 /** @param {number} share */
 export const percent = (share) =>
@@ -57,19 +65,30 @@ export const percent = (share) =>
 /** @param {number} minor @param {{currency: string, decimals: number}} of */
 export function money(minor, { currency, decimals }) {
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  const made = format(currency + decimals, () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits));
+  const made = format(
+    currency + decimals,
+    () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits),
+  );
   return made.format(minor / 10 ** decimals);
 }
 
 /** Formats a decimal of a report, like "12.50". @param {string} text @param {string} currency */
-export const decimal = (text, currency) => money(Number(text.replace(".", "")), { currency, decimals: text.split(".")[1]?.length ?? 0 });
+export const decimal = (text, currency) =>
+  money(Number(text.replace(".", "")), { currency, decimals: text.split(".")[1]?.length ?? 0 });
 
 /** Writes minor units as a request needs them. @param {number} minor @param {{decimals: number}} tariff */
 export const plainAmount = (minor, { decimals }) => (minor / 10 ** decimals).toFixed(decimals);
 
 /** @param {number} seconds */
 export function duration(seconds) {
-  const [unit, size] = seconds < 120 ? ["second", 1] : seconds < 7200 ? ["minute", 60] : seconds < 172800 ? ["hour", 3600] : ["day", 86400];
+  const [unit, size] =
+    seconds < 120
+      ? ["second", 1]
+      : seconds < 7200
+        ? ["minute", 60]
+        : seconds < 172800
+          ? ["hour", 3600]
+          : ["day", 86400];
   return format(unit, () => new Intl.NumberFormat(locale, { style: "unit", unit })).format(Math.round(seconds / size));
 }
 
@@ -77,7 +96,15 @@ export const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Record<string, Intl.DateTimeFormatOptions>} */
 const TIMES = {
-  whole: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" },
+  whole: {
+    weekday: "short",
+    year: "numeric",
+    month: "short",
+    day: "numeric",
+    hour: "numeric",
+    minute: "2-digit",
+    timeZoneName: "short",
+  },
   start: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   day: { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   date: { year: "numeric", month: "short", day: "numeric" },
@@ -87,14 +114,17 @@ const TIMES = {
 };
 
 /** @param {string} kind @param {string} zone */
-const timeFormat = (kind, zone) => format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
+const timeFormat = (kind, zone) =>
+  format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
 
 /** @param {string | number} at @param {string} zone @param {"whole" | "start" | "day" | "date" | "month" | "monthDay" | "clock"} kind */
 export function time(at, zone, kind = "whole") {
   const date = new Date(at);
   if (kind !== "whole") return timeFormat(kind, zone).format(date);
   // The browser's Chinese format has the zone between the date and the time.
-  const zoneName = timeFormat(kind, zone).formatToParts(date).find(({ type }) => type === "timeZoneName")?.value;
+  const zoneName = timeFormat(kind, zone)
+    .formatToParts(date)
+    .find(({ type }) => type === "timeZoneName")?.value;
   return `${timeFormat("start", zone).format(date)} ${zoneName}`;
 }
 
@@ -108,7 +138,11 @@ export const dated = (name, local) => (local ? `${name}, ${time(`${local.slice(0
 export const moment = (at, zone) => (at ? h("time", { datetime: at, title: time(at, ownZone) }, time(at, zone)) : "");
 
 /** Returns what the venue's clocks show, as an input of a date and time takes it. @param {string | number} at @param {string} zone */
-export const clockAt = (at, zone) => new Date(at).toLocaleString("sv-SE", { timeZone: zone || "UTC" }).replace(" ", "T").slice(0, 16);
+export const clockAt = (at, zone) =>
+  new Date(at)
+    .toLocaleString("sv-SE", { timeZone: zone || "UTC" })
+    .replace(" ", "T")
+    .slice(0, 16);
 
 /** Returns the moment at which the venue's clocks show this. @param {string} clock @param {string} zone */
 export function momentOf(clock, zone) {

@@ -8,24 +8,44 @@ export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.
 
 /** @param {Api["PrintedTicket"]} ticket */
 export const qrCode = (ticket) =>
-  ticket.drawn && h("img", { src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`, alt: t("ticket.code", { number: ticket.typed_number }) });
+  ticket.drawn &&
+  h("img", {
+    src: `data:image/svg+xml,${encodeURIComponent(ticket.drawn)}`,
+    alt: t("ticket.code", { number: ticket.typed_number }),
+  });
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {(ticket: Api["PrintedTicket"]) => Child} actions */
 export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
-  h("div", { class: "tickets" }, order.tickets.map((ticket) =>
-    h("article", { class: "ticket", "data-code": ticket.code },
-      qrCode(ticket),
-      h("div", {},
-        h("strong", {}, event.name),
-        h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
-        h("p", { class: "place" }, seatName(ticket.place)),
-        h("p", {}, [ticket.typed_number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · ")),
-        !ticket.drawn && h("small", {}, t("order.unprintable")),
-        event.test_mode && h("p", {}, t("ticket.test"))),
-      h("div", { class: "bar unprinted" }, actions(ticket)))));
+  h(
+    "div",
+    { class: "tickets" },
+    order.tickets.map((ticket) =>
+      h(
+        "article",
+        { class: "ticket", "data-code": ticket.code },
+        qrCode(ticket),
+        h(
+          "div",
+          {},
+          h("strong", {}, event.name),
+          h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
+          h("p", { class: "place" }, seatName(ticket.place)),
+          h(
+            "p",
+            {},
+            [ticket.typed_number, typeName(tariff, ticket.ticket_type), ticket.holder].filter(Boolean).join(" · "),
+          ),
+          !ticket.drawn && h("small", {}, t("order.unprintable")),
+          event.test_mode && h("p", {}, t("ticket.test")),
+        ),
+        h("div", { class: "bar unprinted" }, actions(ticket)),
+      ),
+    ),
+  );
 
 /** @param {Child} name @param {Child} amount @param {string} [look] */
-export const line = (name, amount, look) => h("div", { class: `line ${look ?? ""}` }, h("span", {}, name), h("span", {}, amount));
+export const line = (name, amount, look) =>
+  h("div", { class: `line ${look ?? ""}` }, h("span", {}, name), h("span", {}, amount));
 
 /** Returns the lines of fees, tax and total. @param {Api["CartPrice"]} price */
 export const sums = (price) => [

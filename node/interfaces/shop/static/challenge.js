@@ -22,7 +22,13 @@ function showWidget() {
   } else {
     const widget = document.createElement("div");
     element("widget").replaceChildren(widget);
-    service.render(widget, { sitekey, size: "compact", callback: answer, "error-callback": fail, ...(action && { action }) });
+    service.render(widget, {
+      sitekey,
+      size: "compact",
+      callback: answer,
+      "error-callback": fail,
+      ...(action && { action }),
+    });
   }
 }
 
@@ -30,7 +36,10 @@ if (script) {
   Object.assign(window, { showWidget });
   element("start").addEventListener("click", () => {
     element("start").hidden = true;
-    const query = new URLSearchParams({ onload: "showWidget", render: captcha === "recaptcha-v3" ? String(sitekey) : "explicit" });
+    const query = new URLSearchParams({
+      onload: "showWidget",
+      render: captcha === "recaptcha-v3" ? String(sitekey) : "explicit",
+    });
     document.head.append(Object.assign(document.createElement("script"), { src: `${script}?${query}`, onerror: fail }));
   });
 } else {

@@ -21,7 +21,9 @@ const parse = async (response) => new DOMParser().parseFromString(await response
 
 /** Returns a selector that finds a control again after it was replaced. @param {Element} control */
 function selectorOf(control) {
-  return control.id ? `#${control.id}` : ["name", "value"].map((name) => `[${name}="${CSS.escape(control.getAttribute(name) ?? "")}"]`).join("");
+  return control.id
+    ? `#${control.id}`
+    : ["name", "value"].map((name) => `[${name}="${CSS.escape(control.getAttribute(name) ?? "")}"]`).join("");
 }
 
 /** @param {string} selector */
@@ -51,7 +53,8 @@ function show(form, page) {
   const focused = selectorOf(document.activeElement ?? form);
   const codes = form.querySelector("#codes");
   // Newer choices stay as they are, because the next update sends them.
-  for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]")) part.replaceWith(page.getElementById(part.id) ?? part);
+  for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]"))
+    part.replaceWith(page.getElementById(part.id) ?? part);
   if (codes) form.querySelector("#codes")?.replaceWith(codes);
   form.action = page.getElementById("checkout")?.getAttribute("action") ?? form.action;
   history.replaceState(null, "", form.action);
@@ -99,7 +102,8 @@ function poll(state, delay) {
   setTimeout(async () => {
     const response = await fetch(location.href).catch(() => null);
     const page = response?.ok && (await parse(response).catch(() => null));
-    if (page && page.querySelector("[data-wait]")?.getAttribute("data-wait") !== state) location.replace(location.pathname + location.search);
+    if (page && page.querySelector("[data-wait]")?.getAttribute("data-wait") !== state)
+      location.replace(location.pathname + location.search);
     else poll(state, Math.min(delay * 1.3, POLL_MS_MAX));
   }, delay);
 }
@@ -116,7 +120,13 @@ form?.addEventListener("submit", (event) => {
 });
 // Enter in the buyer's details leads to the next missing field or to the button, but never pays.
 form?.addEventListener("keydown", (event) => {
-  if (event.key !== "Enter" || event.isComposing || !(event.target instanceof HTMLInputElement) || event.target.name === "code") return;
+  if (
+    event.key !== "Enter" ||
+    event.isComposing ||
+    !(event.target instanceof HTMLInputElement) ||
+    event.target.name === "code"
+  )
+    return;
   event.preventDefault();
   (find("#checkout input:invalid") ?? find("#pay"))?.focus();
 });

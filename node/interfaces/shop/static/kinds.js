@@ -11,14 +11,17 @@ function showTotal() {
   for (const [name, value] of fields) {
     const count = Number(value);
     if (!name.startsWith("n.") || !(count > 0)) continue;
-    const [price, once] = String(fields.get(`shown.${name}`)).split(":").map(Number);
+    const [price, once] = String(fields.get(`shown.${name}`))
+      .split(":")
+      .map(Number);
     tickets += count;
     sum += count * (price - once);
     orderFees = Math.max(orderFees, once);
   }
   const [label, price] = total.children;
   label.textContent = ([none, one][tickets] ?? other).replace("{n}", String(tickets));
-  price.textContent = tickets && Number.isFinite(sum) ? `${amounts.format((sum + orderFees) / 10 ** Number(decimals))} ${currency}` : "";
+  price.textContent =
+    tickets && Number.isFinite(sum) ? `${amounts.format((sum + orderFees) / 10 ** Number(decimals))} ${currency}` : "";
 }
 
 for (const product of form.querySelectorAll("[data-table]")) {

@@ -33,8 +33,13 @@ export const repeatDraw = (room, commitment, lane, rank) => ({
 export const aheadInLane = (lane, place) => Math.max(0, Math.min(place - lane.head, lane.waiting - 1));
 
 /** Returns how many visitors of all lanes are admitted first. @param {Room} room @param {Lane} own @param {number} ahead */
-export const aheadInRoom = (room, own, ahead) => room.lanes.reduce((sum, lane) =>
-  sum + (lane === own ? ahead : Math.min(lane.waiting, Math.floor(((2 * ahead + 1) * lane.weight) / (2 * own.weight)))), 0);
+export const aheadInRoom = (room, own, ahead) =>
+  room.lanes.reduce(
+    (sum, lane) =>
+      sum +
+      (lane === own ? ahead : Math.min(lane.waiting, Math.floor(((2 * ahead + 1) * lane.weight) / (2 * own.weight)))),
+    0,
+  );
 
 /** @param {Room} room @param {number} before @param {Record<string, string>} texts */
 export function wait(room, before, texts) {

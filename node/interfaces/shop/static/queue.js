@@ -39,13 +39,22 @@ const isNear = () => draw !== undefined && aheadInLane(lane(), draw.place) <= pa
 function showCountdown() {
   const seconds = Math.max(0, Math.ceil((room.opens_at_ms - now()) / 1000));
   const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];
-  write("countdown", parts.slice(parts[0] ? 0 : 1).map((part) => String(part).padStart(2, "0")).join(":"));
+  write(
+    "countdown",
+    parts
+      .slice(parts[0] ? 0 : 1)
+      .map((part) => String(part).padStart(2, "0"))
+      .join(":"),
+  );
 }
 
 function show() {
   document.title = document.title.replace(element("title").textContent ?? "", room.title);
   for (const id of /** @type {const} */ (["title", "note", "opening", "message", "prices"])) write(id, room[id]);
-  write("updated", fill(page.texts.updated, { time: new Date(room.read_at_ms).toLocaleTimeString(language, { hourCycle: "h23" }) }));
+  write(
+    "updated",
+    fill(page.texts.updated, { time: new Date(room.read_at_ms).toLocaleTimeString(language, { hourCycle: "h23" }) }),
+  );
   reveal("announcement", room.message);
   reveal("price-table", room.prices === page.room.prices);
   reveal("lobby", room.phase === "lobby");
@@ -65,7 +74,13 @@ function show() {
   reveal("reach", room.phase === "admitting" && room.reach !== null && before >= room.reach);
 
   const isVerified = draw.isCommitted && (status.place ?? draw.place) === draw.place;
-  write("draw", fill(page.rank < lane().lobby_len ? page.texts.verified : page.texts.late, { place: count(draw.place + 1), total: count(lane().lobby_len) }));
+  write(
+    "draw",
+    fill(page.rank < lane().lobby_len ? page.texts.verified : page.texts.late, {
+      place: count(draw.place + 1),
+      total: count(lane().lobby_len),
+    }),
+  );
   reveal("verified", isVerified);
   reveal("mismatch", !isVerified);
 }
@@ -106,7 +121,13 @@ async function poll() {
   if (isPolling) return;
   isPolling = true;
   clearTimeout(timer);
-  reveal("offline", await update().then(() => now() - room.read_at_ms > STALE_MS, () => true));
+  reveal(
+    "offline",
+    await update().then(
+      () => now() - room.read_at_ms > STALE_MS,
+      () => true,
+    ),
+  );
   isPolling = false;
   timer = setTimeout(poll, delayMs());
 }

@@ -13,13 +13,7 @@ const TOUCH_SPACING = 32;
 /** Below the first spacing, sections are solid blocks. At the second, they have room for their names and prices. */
 const [BLOCK_SPACING, SECTION_SPACING] = [3.5, 7];
 
-/** @typedef {import("./hall.js").Shape} Shape */
-/** The format of `plan/compact.rs`.
- * @typedef {{unit: number, stage: Shape | null, shapes: Shape[], x: number[], y: number[], numbers: (number | string)[], kinds: number[],
- *   sections: (import("./hall.js").Section & {rows: [string, number][]})[]}} Plan */
-
-/** @type {{plan: string, seats: string, names: [string, string][], photos: [number, string][], held: number[][],
- *   soldOut: number[], tables: number[], texts: Record<string, string>}} */
+/** @type {Seating.MapData} */
 const data = JSON.parse(byId("map-data").textContent ?? "");
 const { texts } = data;
 const canvas = /** @type {HTMLCanvasElement} */ (byId("map"));
@@ -31,14 +25,16 @@ const sleep = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(
 async function load(url, cache) {
   for (;;) {
     const signal = cache && AbortSignal.timeout?.(10_000);
-    const bytes = await fetch(url, { cache, signal }).then((response) => (response.ok ? response.arrayBuffer() : null)).catch(() => null);
+    const bytes = await fetch(url, { cache, signal })
+      .then((response) => (response.ok ? response.arrayBuffer() : null))
+      .catch(() => null);
     if (bytes) return new Uint8Array(bytes);
     status.textContent = texts.offline;
     await sleep(RETRY_MS * (0.5 + Math.random()));
   }
 }
 
-/** @param {Plan} plan */
+/** @param {Seating.CompactPlan} plan */
 function decode(plan) {
   const names = new Map(data.names);
   let [at, x, y, number] = [-1, 0, 0, 0];
@@ -50,7 +46,10 @@ function decode(plan) {
       positions.push((x += plan.x[at]) * plan.unit * 10, (y += plan.y[at]) * plan.unit * 10, kind >> 4);
       return {
         number: typeof label === "string" ? label : String((number += label)),
-        accessible: !!(kind & 1), companion: !!(kind & 2), restricted_view: !!(kind & 4), aisle_after: !!(kind & 8),
+        accessible: !!(kind & 1),
+        companion: !!(kind & 2),
+        restricted_view: !!(kind & 4),
+        aisle_after: !!(kind & 8),
       };
     };
     const rows = section.rows.map(([label, length]) => ({ label, seats: Array.from({ length }, next) }));
@@ -66,7 +65,9 @@ function decode(plan) {
 const [planBytes, firstBits] = await Promise.all([load(data.plan), load(data.seats)]);
 const hall = decode(JSON.parse(new TextDecoder().decode(planBytes)));
 /** Each section's lowest price. */
-const notes = hall.sections.map(({ category }, section) => (data.soldOut.includes(section) ? texts.sold_out : money(priceOf(category, section))));
+const notes = hall.sections.map(({ category }, section) =>
+  data.soldOut.includes(section) ? texts.sold_out : money(priceOf(category, section)),
+);
 const painter = new Painter(canvas, hall, new AbortController().signal, (section) => notes[section]);
 painter.colouring = {
   get colours() {
@@ -80,9 +81,14 @@ painter.onpaint = () => {
   if (!painter.isZoomed) return;
   painter.onpaint = () => {};
   // The map works without the guides.
-  import("./seat-zoom.js").then(({ addGuides }) => addGuides(painter), () => {});
+  import("./seat-zoom.js").then(
+    ({ addGuides }) => addGuides(painter),
+    () => {},
+  );
 };
-const held = new Set(data.held.filter(([section]) => !hall.standing[section]).map(([section, seat]) => hall.first[section] + seat));
+const held = new Set(
+  data.held.filter(([section]) => !hall.standing[section]).map(([section, seat]) => hall.first[section] + seat),
+);
 /** While the form is on its way, the buyer's own hold must not look like somebody else's. */
 let sentAt = -Infinity;
 
@@ -95,7 +101,11 @@ function seatOf({ value }) {
 /** @param {number} seat */
 function facts(seat) {
   const { accessible, companion, restricted_view } = hall.seats[seat];
-  const attributes = [accessible && texts.wheelchair, companion && texts.companion, restricted_view && texts.restricted_view];
+  const attributes = [
+    accessible && texts.wheelchair,
+    companion && texts.companion,
+    restricted_view && texts.restricted_view,
+  ];
   return {
     name: fill(texts.name, hall.nameOf(seat) ?? {}),
     attributes: attributes.filter(Boolean).join(" · "),
@@ -105,7 +115,9 @@ function facts(seat) {
 
 /** @param {number} seat */
 function describe(seat) {
-  const state = painter.chosen.has(seat) ? texts.selected : texts[hall.state[seat] === FREE ? "available" : "unavailable"];
+  const state = painter.chosen.has(seat)
+    ? texts.selected
+    : texts[hall.state[seat] === FREE ? "available" : "unavailable"];
   const text = seat < 0 ? texts.map_hint : [...Object.values(facts(seat)), state].filter(Boolean).join(" · ");
   if (status.textContent !== text) status.textContent = text;
   canvas.style.cursor = seat < 0 ? "" : "pointer";
@@ -133,13 +145,22 @@ function toggle(seat) {
 
 /** @param {number} seat @param {boolean} isChosen */
 function setChosen(seat, isChosen) {
-  inputs("[name=seat]").find((input) => seatOf(input) === seat)?.parentElement?.remove();
+  inputs("[name=seat]")
+    .find((input) => seatOf(input) === seat)
+    ?.parentElement?.remove();
   if (isChosen) {
     const [{ name, attributes, price }, at] = [facts(seat), hall.locate(seat)];
-    const input = element("input", { type: "checkbox", name: "seat", value: `${at.section}.${at.seat}`, checked: true });
+    const input = element("input", {
+      type: "checkbox",
+      name: "seat",
+      value: `${at.section}.${at.seat}`,
+      checked: true,
+    });
     input.dataset.category = String(hall.category[seat]);
     const label = element("span", { className: "grow" }, element("b", {}, name), element("small", {}, attributes));
-    byId("chosen").append(element("label", { className: "choice" }, input, label, element("span", { className: "price" }, price)));
+    byId("chosen").append(
+      element("label", { className: "choice" }, input, label, element("span", { className: "price" }, price)),
+    );
   }
 }
 
@@ -167,7 +188,9 @@ function showChoice() {
   byId("chosen").hidden = !inputs("[name=seat]").length;
   const sign = (/** @type {number} */ seat) => (painter.chosen.has(seat) ? "x" : hall.state[seat] === FREE ? "o" : " ");
   const rows = hall.rows.filter((row) => seats.some((seat) => row.seats[seat - row.first]));
-  checkGaps(rows.flatMap((row) => row.seats.map((seat, at) => sign(row.first + at) + (seat.aisle_after ? " " : ""))).join(""));
+  checkGaps(
+    rows.flatMap((row) => row.seats.map((seat, at) => sign(row.first + at) + (seat.aisle_after ? " " : ""))).join(""),
+  );
   showView();
 }
 
@@ -179,7 +202,9 @@ async function showView() {
   if (viewer.hidden || !viewer.open) return;
   const picture = photo ? element("img", { src: photo, alt: "" }) : (await import("./seat-view.js")).sketch(hall, seat);
   const caption = fill(photo ? texts.photo : texts.sketch, { seat: facts(seat).name });
-  viewer.querySelector("figure")?.replaceChildren(picture, element("figcaption", { className: "small muted" }, caption));
+  viewer
+    .querySelector("figure")
+    ?.replaceChildren(picture, element("figcaption", { className: "small muted" }, caption));
 }
 
 /** @param {Uint8Array} bits In the format of `plan/availability.rs`. */
@@ -198,7 +223,8 @@ function takeAvailability(bits) {
     }
     byte += Math.ceil(count / 8);
     const price = money(Math.min(...[...categories].map((category) => priceOf(category, section))));
-    if (count) notes[section] = [texts.sold_out, price][categories.size] ?? (price && fill(offer.texts.from, { price }));
+    if (count)
+      notes[section] = [texts.sold_out, price][categories.size] ?? (price && fill(offer.texts.from, { price }));
   });
   const lost = inputs("[name=seat]").filter((input) => hall.state[seatOf(input)] !== FREE);
   if (lost.length) {
@@ -221,8 +247,11 @@ const keys = followKeys(painter, toggle, (seat) => {
   if (painter.spacing < CLOSE_UP) painter.show(seat, TOUCH_SPACING);
   describe(seat);
 });
-followPointers(painter, tap, (seat) => (seat >= 0 && painter.spacing < CLOSE_UP ? describeSection(seat) : describe(seat)));
-for (const button of form.querySelectorAll("[data-key]")) button.addEventListener("click", keys[button.getAttribute("data-key") ?? ""]);
+followPointers(painter, tap, (seat) =>
+  seat >= 0 && painter.spacing < CLOSE_UP ? describeSection(seat) : describe(seat),
+);
+for (const button of form.querySelectorAll("[data-key]"))
+  button.addEventListener("click", keys[button.getAttribute("data-key") ?? ""]);
 viewer.addEventListener("toggle", showView);
 form.addEventListener("change", showChoice);
 form.addEventListener("submit", () => (sentAt = performance.now()));

@@ -19,7 +19,10 @@ function clip(corners) {
 }
 
 /** @param {number[]} point */
-const project = ([right, up, depth]) => [WIDTH / 2 + (right * FOCAL_LENGTH) / depth, HEIGHT * 0.52 - (up * FOCAL_LENGTH) / depth];
+const project = ([right, up, depth]) => [
+  WIDTH / 2 + (right * FOCAL_LENGTH) / depth,
+  HEIGHT * 0.52 - (up * FOCAL_LENGTH) / depth,
+];
 
 /** Returns a canvas with the sketch. @param {import("./hall.js").Hall} hall @param {number} seat */
 export function sketch(hall, seat) {
@@ -31,16 +34,28 @@ export function sketch(hall, seat) {
   /** @param {number} x @param {number} y */
   const place = (x, y) => [(x - stage.x) * metres, (y - stage.y) * metres];
   const drawn = stage.outline.flatMap((x, at) => (at % 2 ? [] : [place(x, stage.outline[at + 1])]));
-  const outline = drawn.length > 2 ? drawn : [[-4, -1], [4, -1], [4, 1], [-4, 1]];
+  const outline =
+    drawn.length > 2
+      ? drawn
+      : [
+          [-4, -1],
+          [4, -1],
+          [4, 1],
+          [-4, 1],
+        ];
   const [halfWidth, halfDepth] = [0, 1].map((axis) => span(outline.map((corner) => corner[axis]))[1]);
   const isPitch = 4 * halfWidth * halfDepth > STAGE_AREA_MAX;
   const places = Array.from(hall.x, (x, at) => place(x, hall.y[at]));
-  const distances = places.map(([x, y]) => (isPitch ? Math.hypot(x, y) : Math.hypot(Math.max(0, Math.abs(x) - halfWidth), Math.max(0, Math.abs(y) - halfDepth))));
+  const distances = places.map(([x, y]) =>
+    isPitch ? Math.hypot(x, y) : Math.hypot(Math.max(0, Math.abs(x) - halfWidth), Math.max(0, Math.abs(y) - halfDepth)),
+  );
   // Around a pitch, each direction has a front row of its own.
   const directions = places.map(([x, y]) => (isPitch ? (Math.round((Math.atan2(y, x) / Math.PI) * 60) + 60) % 120 : 0));
   const fronts = Array(120).fill(Infinity);
   directions.forEach((direction, at) => (fronts[direction] = Math.min(fronts[direction], distances[at])));
-  const floors = distances.map((distance, at) => (distance - fronts[directions[at]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0));
+  const floors = distances.map(
+    (distance, at) => (distance - fronts[directions[at]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0),
+  );
 
   const [[eyeX, eyeY], eyeZ, stageZ] = [places[seat], floors[seat] + EYES, isPitch ? 0 : 0.7];
   const [heading, tilt] = [Math.atan2(-eyeY, -eyeX), Math.atan2(eyeZ - stageZ, Math.hypot(eyeX, eyeY))];
@@ -48,7 +63,11 @@ export function sketch(hall, seat) {
   const see = ([x, y, z]) => {
     const ahead = (x - eyeX) * Math.cos(heading) + (y - eyeY) * Math.sin(heading);
     const right = (y - eyeY) * Math.cos(heading) - (x - eyeX) * Math.sin(heading);
-    return [right, (z - eyeZ) * Math.cos(tilt) + ahead * Math.sin(tilt), ahead * Math.cos(tilt) - (z - eyeZ) * Math.sin(tilt)];
+    return [
+      right,
+      (z - eyeZ) * Math.cos(tilt) + ahead * Math.sin(tilt),
+      ahead * Math.cos(tilt) - (z - eyeZ) * Math.sin(tilt),
+    ];
   };
   /** @param {number[][]} corners @param {string} colour */
   const polygon = (corners, colour) => {
@@ -74,13 +93,28 @@ export function sketch(hall, seat) {
   light.addColorStop(1, "#12121c");
   pen.fillStyle = light;
   pen.fillRect(0, 0, WIDTH, HEIGHT);
-  if (isPitch) polygon(outline.map(([x, y]) => [x * 2, y * 2, 0]), "#2b3038");
+  if (isPitch)
+    polygon(
+      outline.map(([x, y]) => [x * 2, y * 2, 0]),
+      "#2b3038",
+    );
   outline.forEach((from, at) => {
     const to = outline[(at + 1) % outline.length];
-    polygon([[...from, 0], [...to, 0], [...to, stageZ], [...from, stageZ]], "#5c4a38");
+    polygon(
+      [
+        [...from, 0],
+        [...to, 0],
+        [...to, stageZ],
+        [...from, stageZ],
+      ],
+      "#5c4a38",
+    );
   });
   const surface = stage.color || "#d9c7a5";
-  polygon(outline.map((corner) => [...corner, stageZ]), surface);
+  polygon(
+    outline.map((corner) => [...corner, stageZ]),
+    surface,
+  );
   // A person on the stage gives the scale.
   const figure = isPitch ? inkOn(surface) : "#fff";
   upright(see([0, 0, stageZ + 1.5]), 0.45, 1.5, figure);

@@ -20,7 +20,10 @@ function overview(painter) {
   const { hall, canvas } = painter;
   const [left, top, right, bottom] = hall.box;
   const scale = 128 / Math.max(right - left, bottom - top);
-  const [picture, frame] = [element("canvas", { width: (right - left) * scale, height: (bottom - top) * scale }), element("i", {})];
+  const [picture, frame] = [
+    element("canvas", { width: (right - left) * scale, height: (bottom - top) * scale }),
+    element("i", {}),
+  ];
   const box = element("div", { className: "overview", hidden: true }, picture, frame);
   const pen = /** @type {CanvasRenderingContext2D} */ (picture.getContext("2d"));
   pen.setTransform(scale, 0, 0, scale, -left * scale, -top * scale);
@@ -37,7 +40,12 @@ function overview(painter) {
     const { view } = painter;
     const pixels = (/** @type {number} */ length, from = 0) => `${((length / view.scale - from) * scale) / 2}px`;
     box.hidden = view.scale < painter.scaleMin * 1.5;
-    Object.assign(frame.style, { left: pixels(-view.x, left), top: pixels(-view.y, top), width: pixels(canvas.width), height: pixels(canvas.height) });
+    Object.assign(frame.style, {
+      left: pixels(-view.x, left),
+      top: pixels(-view.y, top),
+      width: pixels(canvas.width),
+      height: pixels(canvas.height),
+    });
   };
 }
 
@@ -46,10 +54,14 @@ function paintRuler(painter) {
   const { pen, hall, view, theme, canvas, spacing } = painter;
   if (spacing < CLOSE_UP || !painter.isZoomed) return;
   const edge = 22 * devicePixelRatio;
-  const rulers = [[hall.x, hall.y], [hall.y, hall.x]].map(([along, across], axis) => {
+  const rulers = [
+    [hall.x, hall.y],
+    [hall.y, hall.x],
+  ].map(([along, across], axis) => {
     const line = (edge - (axis ? view.y : view.x)) / view.scale;
     return hall.rows.flatMap(({ label, first, seats }) => {
-      const seat = first + seats.findIndex((_, at) => at > 0 && along[first + at] < line !== along[first + at - 1] < line);
+      const seat =
+        first + seats.findIndex((_, at) => at > 0 && along[first + at] < line !== along[first + at - 1] < line);
       if (seat < first) return [];
       const slope = (across[seat] - across[seat - 1]) / (along[seat] - along[seat - 1]);
       const at = (across[seat] + slope * (line - along[seat])) * view.scale + (axis ? view.x : view.y);
@@ -59,9 +71,13 @@ function paintRuler(painter) {
   const isTop = rulers[1].length > rulers[0].length;
   const marks = rulers[Number(isTop)];
   if (marks.length < 3) return;
-  for (const [extra, colour] of /** @type {const} */ ([[1, theme.quiet], [0, theme.panel]])) {
+  for (const [extra, colour] of /** @type {const} */ ([
+    [1, theme.quiet],
+    [0, theme.panel],
+  ])) {
     pen.fillStyle = colour;
     pen.fillRect(0, 0, isTop ? canvas.width : edge + extra, isTop ? edge + extra : canvas.height);
   }
-  for (const { label, at } of marks) write(pen, label, isTop ? at : edge / 2, isTop ? edge / 2 : at, edge * 0.55, theme.quiet, edge * 0.9);
+  for (const { label, at } of marks)
+    write(pen, label, isTop ? at : edge / 2, isTop ? edge / 2 : at, edge * 0.55, theme.quiet, edge * 0.9);
 }

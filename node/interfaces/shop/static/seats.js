@@ -1,12 +1,9 @@
 // The picker's running total, and its advice about the chosen seats. The form works without it.
 
-/** @typedef {{total: number, most: number, once: number, sections: number[][]}} Price `once` is the fee per order. */
-
 /** @param {string} id */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 export const form = /** @type {HTMLFormElement} */ (byId("picker"));
-/** @type {{categories: {name: string, color: string, closed: boolean, price: Price | null}[], currency: string, decimals: number, max: number,
- *   texts: Record<string, string>}} */
+/** @type {Seating.Offer} */
 export const offer = JSON.parse(byId("picker-data").textContent ?? "");
 
 /** @param {string} selector */
@@ -25,7 +22,8 @@ export function element(tag, properties, ...children) {
 
 const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFractionDigits: offer.decimals });
 /** @param {number} amount In minor units; not finite if there is no price. */
-export const money = (amount) => (Number.isFinite(amount) ? `${amounts.format(amount / 10 ** offer.decimals)} ${offer.currency}` : "");
+export const money = (amount) =>
+  Number.isFinite(amount) ? `${amounts.format(amount / 10 ** offer.decimals)} ${offer.currency}` : "";
 
 /** Returns the all-in price of one ticket, or NaN. @param {number} category @param {number} section */
 export function priceOf(category, section) {
@@ -63,8 +61,10 @@ function showTotal() {
   const price = tickets.length ? money(total + once) : "";
   const count = fill(offer.texts[["none", "one"][tickets.length] ?? "other"], { n: tickets.length });
   byId("total").replaceChildren(
-    element("small", { className: "muted" }, count), " ",
-    element("span", { className: "price" }, isRange ? fill(offer.texts.from, { price }) : price));
+    element("small", { className: "muted" }, count),
+    " ",
+    element("span", { className: "price" }, isRange ? fill(offer.texts.from, { price }) : price),
+  );
 }
 
 /** Makes the other views, and a reload, keep what was entered. */
@@ -91,7 +91,8 @@ form.addEventListener("change", ({ target }) => {
     target.checked = false;
     advise(offer.texts.max);
   } else if (form.querySelector(".seats")) {
-    const sign = (/** @type {Element} */ one) => (one.matches("input:enabled") ? (one.matches(":checked") ? "x" : "o") : " ");
+    const sign = (/** @type {Element} */ one) =>
+      one.matches("input:enabled") ? (one.matches(":checked") ? "x" : "o") : " ";
     checkGaps([...form.querySelectorAll(".seats, .aisle, .seats input")].map(sign).join(""));
   }
   showTotal();

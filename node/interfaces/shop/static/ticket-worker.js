@@ -12,11 +12,14 @@ async function respond(request, path) {
   if (!saved) return fetch(request);
   // The path of a script or stylesheet has its hash.
   if (request.mode !== "navigate") return saved;
-  const fresh = fetch(request).then(async (response) => {
-    const isGone = response.status === 410;
-    if (isGone) await cache.delete(path, { ignoreVary: true });
-    return response.ok || isGone ? response : saved;
-  }, () => saved);
+  const fresh = fetch(request).then(
+    async (response) => {
+      const isGone = response.status === 410;
+      if (isGone) await cache.delete(path, { ignoreVary: true });
+      return response.ok || isGone ? response : saved;
+    },
+    () => saved,
+  );
   return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS)).then(() => saved)]);
 }
 
@@ -33,9 +36,13 @@ async function listSaved() {
   }
   const heading = /<template id="saved-heading">(.*?)<\/template>/s.exec(page)?.[1];
   if (!heading) return Response.error();
-  const list = page.replace(/<script.*?<\/script>/gs, "").replace(/(<main[^>]*>).*(?=<\/main>)/s, (_, main) => main + heading + links);
+  const list = page
+    .replace(/<script.*?<\/script>/gs, "")
+    .replace(/(<main[^>]*>).*(?=<\/main>)/s, (_, main) => main + heading + links);
   const policy = "default-src 'self'; img-src 'self' data:; style-src-attr 'unsafe-inline'; frame-ancestors 'none'";
-  return new Response(list, { headers: { "content-type": "text/html; charset=utf-8", "content-security-policy": policy } });
+  return new Response(list, {
+    headers: { "content-type": "text/html; charset=utf-8", "content-security-policy": policy },
+  });
 }
 
 addEventListener("fetch", (untyped) => {
@@ -43,5 +50,6 @@ addEventListener("fetch", (untyped) => {
   const path = new URL(event.request.url).pathname;
   const isTicket = event.request.mode === "navigate" && /\/t\/[^/]+$/.test(path);
   if (isTicket || path.startsWith("/a/")) event.respondWith(respond(event.request, path));
-  else if (event.request.mode === "navigate" && /\/(orders|o\/[^/]+)$/.test(path)) event.respondWith(fetch(event.request).catch(listSaved));
+  else if (event.request.mode === "navigate" && /\/(orders|o\/[^/]+)$/.test(path))
+    event.respondWith(fetch(event.request).catch(listSaved));
 });

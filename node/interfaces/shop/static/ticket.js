@@ -63,4 +63,6 @@ wake();
 box.hidden = false;
 setInterval(draw, 250);
 document.addEventListener("visibilitychange", wake);
-save().catch(() => false).then((isSaved) => (status.textContent = status.dataset[isSaved ? "saved" : "unsaved"] ?? ""));
+save()
+  .catch(() => false)
+  .then((isSaved) => (status.textContent = status.dataset[isSaved ? "saved" : "unsaved"] ?? ""));

@@ -14,7 +14,12 @@ function sha1(message) {
     let [a, b, c, d, e] = state;
     for (let step = 0; step < 80; step++) {
       block[step] ??= rotate(block[step - 3] ^ block[step - 8] ^ block[step - 14] ^ block[step - 16], 1);
-      const rounds = [((b & c) | (~b & d)) + 0x5a827999, (b ^ c ^ d) + 0x6ed9eba1, ((b & c) | (d & (b | c))) + 0x8f1bbcdc, (b ^ c ^ d) + 0xca62c1d6];
+      const rounds = [
+        ((b & c) | (~b & d)) + 0x5a827999,
+        (b ^ c ^ d) + 0x6ed9eba1,
+        ((b & c) | (d & (b | c))) + 0x8f1bbcdc,
+        (b ^ c ^ d) + 0xca62c1d6,
+      ];
       [a, b, c, d, e] = [(rotate(a, 5) + rounds[Math.floor(step / 20)] + e + block[step]) | 0, a, rotate(b, 30), c, d];
     }
     state = state.map((word, at) => (word + [a, b, c, d, e][at]) | 0);
@@ -26,9 +31,14 @@ function sha1(message) {
 export function rotatingCode(pattern, key, periodMs, nowMs) {
   const counter = Math.floor(nowMs / periodMs);
   /** @param {number} mask */
-  const padded = (mask) => Array.from({ length: 16 }, (_, at) => parseInt(key.slice(8 * at, 8 * at + 8).padEnd(8, "0"), 16) ^ mask);
+  const padded = (mask) =>
+    Array.from({ length: 16 }, (_, at) => parseInt(key.slice(8 * at, 8 * at + 8).padEnd(8, "0"), 16) ^ mask);
   const hash = new DataView(new ArrayBuffer(20));
-  sha1([...padded(0x5c5c5c5c), ...sha1([...padded(0x36363636), 0, counter])]).forEach((word, at) => hash.setInt32(4 * at, word));
+  sha1([...padded(0x5c5c5c5c), ...sha1([...padded(0x36363636), 0, counter])]).forEach((word, at) =>
+    hash.setInt32(4 * at, word),
+  );
   const password = (hash.getUint32(hash.getUint8(19) & 15) & 0x7fffffff) % 1e8;
-  return pattern.replace("{totp_value_0}", String(password).padStart(8, "0")).replace("{totp_timestamp_seconds}", String((counter * periodMs) / 1000));
+  return pattern
+    .replace("{totp_value_0}", String(password).padStart(8, "0"))
+    .replace("{totp_timestamp_seconds}", String((counter * periodMs) / 1000));
 }

@@ -4,7 +4,14 @@ import { now } from "../api.js";
 import { clockAt, ownZone } from "../text.js";
 
 /** @type {Record<string, number[]>} The length of each period in months, and how many such periods ago it was. */
-export const PERIODS = { month: [1, 0], "last-month": [1, 1], quarter: [3, 0], "last-quarter": [3, 1], year: [12, 0], "last-year": [12, 1] };
+export const PERIODS = {
+  month: [1, 0],
+  "last-month": [1, 1],
+  quarter: [3, 0],
+  "last-quarter": [3, 1],
+  year: [12, 0],
+  "last-year": [12, 1],
+};
 
 /** @param {number} ms */
 const dayOf = (ms) => new Date(ms).toISOString().slice(0, 10);

@@ -12,16 +12,30 @@ const boxesIn = (within) => [...within.querySelectorAll("input")];
 
 /** @param {Api["EventEntry"][]} events One event or one series. @param {number[]} chosen */
 function group(events, chosen) {
-  const dates = h("div", {}, events.map((event) => check(dated(event.name, event.starts_at_local), String(event.event_id), chosen.includes(event.event_id))));
+  const dates = h(
+    "div",
+    {},
+    events.map((event) =>
+      check(dated(event.name, event.starts_at_local), String(event.event_id), chosen.includes(event.event_id)),
+    ),
+  );
   if (events.length === 1) return dates;
-  const all = h("input", { type: "checkbox", onchange: () => boxesIn(dates).forEach((box) => (box.checked = all.checked)) });
+  const all = h("input", {
+    type: "checkbox",
+    onchange: () => boxesIn(dates).forEach((box) => (box.checked = all.checked)),
+  });
   const update = () => {
     all.checked = boxesIn(dates).every((box) => box.checked);
     all.indeterminate = !all.checked && boxesIn(dates).some((box) => box.checked);
   };
   dates.addEventListener("change", update);
   update();
-  return h("div", { class: "accounting-series" }, h("label", { class: "check" }, all, t("accounting.series", { name: events[0].name, count: events.length })), dates);
+  return h(
+    "div",
+    { class: "accounting-series" },
+    h("label", { class: "check" }, all, t("accounting.series", { name: events[0].name, count: events.length })),
+    dates,
+  );
 }
 
 /** @param {Api["EventEntry"][]} events @param {number[]} chosen @param {(filter: {events?: string, series?: number}) => void} done */
@@ -30,17 +44,29 @@ export function pickEvents(events, chosen, done) {
   const bySeries = new Map();
   for (const event of events.toSorted((a, b) => (b.starts_at ?? "").localeCompare(a.starts_at ?? ""))) {
     const id = event.series_id ?? event.event_id;
-    bySeries.set(id, [event, ...bySeries.get(id) ?? []]);
+    bySeries.set(id, [event, ...(bySeries.get(id) ?? [])]);
   }
   const groups = [...bySeries.values()].map((members) => group(members, chosen));
   /** @param {{target: HTMLInputElement}} event */
-  const oninput = ({ target }) => groups.forEach((one) => (one.hidden = !one.textContent?.toLowerCase().includes(target.value.trim().toLowerCase())));
-  const fields = [quiet(t("accounting.pick.hint")), groups.length > 6 && input(t("find"), "", { type: "search", oninput }), h("div", { class: "accounting-events" }, groups)];
-  ask(t("accounting.pick"), fields, async (given) => {
-    const ids = Object.keys(given);
-    const series = [...bySeries.values()].find((members) => members.length === ids.length && members.every(({ event_id }) => event_id in given));
-    if (series && series.length > 1) return done({ series: series[0].event_id });
-    if (ids.length > CHOSEN_MAX) throw new Error(t("accounting.pick.many", { count: CHOSEN_MAX }));
-    done({ events: ids.join(",") });
-  }, submit(t("accounting.show")));
+  const oninput = ({ target }) =>
+    groups.forEach((one) => (one.hidden = !one.textContent?.toLowerCase().includes(target.value.trim().toLowerCase())));
+  const fields = [
+    quiet(t("accounting.pick.hint")),
+    groups.length > 6 && input(t("find"), "", { type: "search", oninput }),
+    h("div", { class: "accounting-events" }, groups),
+  ];
+  ask(
+    t("accounting.pick"),
+    fields,
+    async (given) => {
+      const ids = Object.keys(given);
+      const series = [...bySeries.values()].find(
+        (members) => members.length === ids.length && members.every(({ event_id }) => event_id in given),
+      );
+      if (series && series.length > 1) return done({ series: series[0].event_id });
+      if (ids.length > CHOSEN_MAX) throw new Error(t("accounting.pick.many", { count: CHOSEN_MAX }));
+      done({ events: ids.join(",") });
+    },
+    submit(t("accounting.show")),
+  );
 }

@@ -19,30 +19,48 @@ function statement(sums, namesCurrency) {
   const line = (text, value, look = "") => h("div", { class: `line ${look}` }, h("dt", {}, text), h("dd", {}, value));
   const always = (/** @type {string} */ name, look = "") => line(label(name), amount(name), look);
   const ifAny = (/** @type {string} */ name) => Number(sums[name]) !== 0 && always(name);
-  const taxes = Object.keys(sums).filter((name) => name.startsWith("tax_") && Number(sums[name]) !== 0)
-    .map((name) => line(t("account.tax", { which: name.split("_")[1] }), decimal(`-${sums[name]}`.replace("--", ""), sums.currency)));
+  const taxes = Object.keys(sums)
+    .filter((name) => name.startsWith("tax_") && Number(sums[name]) !== 0)
+    .map((name) =>
+      line(t("account.tax", { which: name.split("_")[1] }), decimal(`-${sums[name]}`.replace("--", ""), sums.currency)),
+    );
   /** @param {string} name @param {Child[]} lines */
   const part = (name, ...lines) => h("div", {}, h("h3", {}, label(name)), h("dl", {}, lines));
   return [
-    !namesCurrency && stats([
-      { label: label("gross"), value: amount("gross"), icon: "money" },
-      { label: label("tax"), value: amount("tax"), icon: "percent" },
-      { label: label("net"), value: amount("net"), icon: "chart" },
-      { label: t("column.tickets"), value: number(sums.tickets), icon: "ticket" },
-    ]),
-    panel({ title: namesCurrency ? t("accounting.summary.in", { currency: sums.currency }) : label("summary") },
-      h("div", { class: "accounting-statement" },
+    !namesCurrency &&
+      stats([
+        { label: label("gross"), value: amount("gross"), icon: "money" },
+        { label: label("tax"), value: amount("tax"), icon: "percent" },
+        { label: label("net"), value: amount("net"), icon: "chart" },
+        { label: t("column.tickets"), value: number(sums.tickets), icon: "ticket" },
+      ]),
+    panel(
+      { title: namesCurrency ? t("accounting.summary.in", { currency: sums.currency }) : label("summary") },
+      h(
+        "div",
+        { class: "accounting-statement" },
         part("part.revenue", always("sales"), always("refunds"), always("gross", "sum"), taxes, always("net", "sum")),
-        part("part.net", always("ticket_income"), always("fee_income"), ifAny("commission"), ifAny("platform_discounts"), always("net", "sum")),
-        part("part.notes", always("discounts"), ifAny("voucher_change"), ifAny("provider_fees")))),
+        part(
+          "part.net",
+          always("ticket_income"),
+          always("fee_income"),
+          ifAny("commission"),
+          ifAny("platform_discounts"),
+          always("net", "sum"),
+        ),
+        part("part.notes", always("discounts"), ifAny("voucher_change"), ifAny("provider_fees")),
+      ),
+    ),
   ];
 }
 
 /** @param {Api["Table"]} report */
-export const statements = (report) => records(report, report.totals_by_currency).map((sums, _, all) => statement(sums, all.length > 1));
+export const statements = (report) =>
+  records(report, report.totals_by_currency).map((sums, _, all) => statement(sums, all.length > 1));
 
 /** Names a performance in a table. @param {string} name @param {string | null | undefined} at @param {string} zone @param {string} href */
-export const performance = (name, at, zone, href) => h("span", { class: "accounting-event" }, link(name, href), at && h("small", {}, time(at, zone, "start")));
+export const performance = (name, at, zone, href) =>
+  h("span", { class: "accounting-event" }, link(name, href), at && h("small", {}, time(at, zone, "start")));
 
 /** @param {Sums} row */
 function rowName(row) {
@@ -53,13 +71,25 @@ function rowName(row) {
 
 /** @param {Api["Table"]} report */
 export function breakdown(report) {
-  const cells = (/** @type {Sums} */ sums) => [number(sums.tickets), ...TABLE_AMOUNTS.map((name) => decimal(sums[name], sums.currency))];
-  const headings = [t(`accounting.${report.columns[0].name}`), `#${t("column.tickets")}`, ...TABLE_AMOUNTS.map((name) => `#${t(`accounting.${name}`)}`)];
+  const cells = (/** @type {Sums} */ sums) => [
+    number(sums.tickets),
+    ...TABLE_AMOUNTS.map((name) => decimal(sums[name], sums.currency)),
+  ];
+  const headings = [
+    t(`accounting.${report.columns[0].name}`),
+    `#${t("column.tickets")}`,
+    ...TABLE_AMOUNTS.map((name) => `#${t(`accounting.${name}`)}`),
+  ];
   const [rows, all] = [records(report, report.rows.slice(0, ROWS_SHOWN)), report.rows_in_all ?? 0];
   return [
     records(report, report.totals_by_currency).map((sums) =>
-      table(`${t("accounting.breakdown")} ${sums.currency}`, headings,
-        rows.filter(({ currency }) => currency === sums.currency).map((row) => [rowName(row), ...cells(row)]), [t("total"), ...cells(sums)])),
+      table(
+        `${t("accounting.breakdown")} ${sums.currency}`,
+        headings,
+        rows.filter(({ currency }) => currency === sums.currency).map((row) => [rowName(row), ...cells(row)]),
+        [t("total"), ...cells(sums)],
+      ),
+    ),
     all > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all })),
   ];
 }

@@ -25,12 +25,21 @@ export class Aim {
   next(codes, atMs) {
     const frame = ++this.#frame;
     // Time alone is no proof that a code has left: the page may have been busy or hidden.
-    for (const [ticket, last] of this.#seen) if (atMs - last.atMs > GONE_MS && frame - last.frame > TURNS) this.#seen.delete(ticket);
+    for (const [ticket, last] of this.#seen)
+      if (atMs - last.atMs > GONE_MS && frame - last.frame > TURNS) this.#seen.delete(ticket);
     for (const { text, x, y } of codes) {
-      this.#seen.set(ticketOf(text), { text, distance: Math.hypot(x, y), frame, atMs, isCounted: this.#seen.get(ticketOf(text))?.isCounted ?? false });
+      this.#seen.set(ticketOf(text), {
+        text,
+        distance: Math.hypot(x, y),
+        frame,
+        atMs,
+        isCounted: this.#seen.get(ticketOf(text))?.isCounted ?? false,
+      });
     }
     // Recent frames count too, or one bad frame would check in the next ticket on the sheet.
-    const [nearest] = [...this.#seen.values()].filter((last) => frame - last.frame <= TURNS).sort((a, b) => a.distance - b.distance);
+    const [nearest] = [...this.#seen.values()]
+      .filter((last) => frame - last.frame <= TURNS)
+      .sort((a, b) => a.distance - b.distance);
     if (!nearest || nearest.isCounted || atMs - this.#countedAtMs < VERDICT_MS) return undefined;
     nearest.isCounted = true;
     this.#countedAtMs = atMs;

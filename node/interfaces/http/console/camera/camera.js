@@ -9,7 +9,12 @@ import { Reader } from "./reader.js";
 const PAUSE_MS = 80;
 const CONSTRAINTS = { video: { facingMode: "environment", width: { ideal: 1280 }, height: { ideal: 720 } } };
 /** @type {Record<string, State>} */
-const PROBLEMS = { NotAllowedError: "denied", SecurityError: "denied", NotFoundError: "missing", NotReadableError: "busy" };
+const PROBLEMS = {
+  NotAllowedError: "denied",
+  SecurityError: "denied",
+  NotFoundError: "missing",
+  NotReadableError: "busy",
+};
 
 /**
  * Starts the camera. No frame is read while `onCode` runs.
@@ -63,6 +68,9 @@ export function watchCamera(video, { onCode, onState }) {
     stop,
     hasTorch: () => Boolean(Reflect.get(current.track?.getCapabilities?.() ?? {}, "torch")),
     /** @param {boolean} torch */
-    torch: (torch) => current.track?.applyConstraints({ advanced: [/** @type {MediaTrackConstraintSet} */ ({ torch })] }).catch(() => undefined),
+    torch: (torch) =>
+      current.track
+        ?.applyConstraints({ advanced: [/** @type {MediaTrackConstraintSet} */ ({ torch })] })
+        .catch(() => undefined),
   };
 }

@@ -32,7 +32,9 @@ export const TURNS = PASSES.length - 1;
 function read(image, corners) {
   const estimate = (span(corners) - 10) / 4;
   const nearest = Math.round(estimate);
-  for (const version of [nearest, nearest + (estimate < nearest ? -1 : 1)].filter((one) => one >= 1 && one <= VERSION_MAX)) {
+  for (const version of [nearest, nearest + (estimate < nearest ? -1 : 1)].filter(
+    (one) => one >= 1 && one <= VERSION_MAX,
+  )) {
     for (const grid of grids(image, corners, version)) {
       for (const modules of samples(image, grid, sideOf(version))) {
         const text = readSymbol(modules, version);

@@ -5,7 +5,10 @@
 
 /** These bound the work for a frame that is full of patterns. */
 const [MEASUREMENTS_MAX, FINDERS_MAX, CORNERS_MAX] = [1500, 18, 12];
-const RAYS = Array.from({ length: 32 }, (_, at) => ({ x: Math.cos((at * Math.PI) / 16), y: Math.sin((at * Math.PI) / 16) }));
+const RAYS = Array.from({ length: 32 }, (_, at) => ({
+  x: Math.cos((at * Math.PI) / 16),
+  y: Math.sin((at * Math.PI) / 16),
+}));
 
 /** Returns twice the area of a triangle, positive if it runs clockwise on the screen. @param {Point} a @param {Point} b @param {Point} c */
 export const cross = (a, b, c) => (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x);
@@ -18,7 +21,17 @@ const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
  */
 function isFinderRatio(a, b, c, d, e) {
   const unit = (a / 2 + b + c + d + e / 2) / 6;
-  return unit > 1.4 && c > 1.9 * unit && Math.max(Math.abs(a + b - 2 * unit), Math.abs(b + c - 4 * unit), Math.abs(c + d - 4 * unit), Math.abs(d + e - 2 * unit)) < 0.5 * unit + 0.5;
+  return (
+    unit > 1.4 &&
+    c > 1.9 * unit &&
+    Math.max(
+      Math.abs(a + b - 2 * unit),
+      Math.abs(b + c - 4 * unit),
+      Math.abs(c + d - 4 * unit),
+      Math.abs(d + e - 2 * unit),
+    ) <
+      0.5 * unit + 0.5
+  );
 }
 
 /**
@@ -44,8 +57,22 @@ function edges({ width, height, data }, from, ray, size) {
 function chord(marks, from, ray, size) {
   const ahead = edges(marks, from, RAYS[ray], size);
   const behind = ahead && edges(marks, from, RAYS[ray + RAYS.length / 2], size);
-  if (!ahead || !behind || !isFinderRatio(behind[2] - behind[1], behind[1] - behind[0], behind[0] + ahead[0], ahead[1] - ahead[0], ahead[2] - ahead[1])) return undefined;
-  return { radius: (ahead[1] + ahead[2] + behind[1] + behind[2]) / 4, shift: (ahead[1] + ahead[2] - behind[1] - behind[2]) / 4 };
+  if (
+    !ahead ||
+    !behind ||
+    !isFinderRatio(
+      behind[2] - behind[1],
+      behind[1] - behind[0],
+      behind[0] + ahead[0],
+      ahead[1] - ahead[0],
+      ahead[2] - ahead[1],
+    )
+  )
+    return undefined;
+  return {
+    radius: (ahead[1] + ahead[2] + behind[1] + behind[2]) / 4,
+    shift: (ahead[1] + ahead[2] - behind[1] - behind[2]) / 4,
+  };
 }
 
 /** Measures a pattern in all directions. @param {Grey} marks @param {Point} from @param {number} size @returns {Finder | undefined} */
@@ -77,7 +104,16 @@ function findPatterns(marks) {
       count += data[y * width + x] ^ (count & 1);
     }
     for (let at = 0; at + 5 < count; at += 2) {
-      if (!isFinderRatio(starts[at + 1] - starts[at], starts[at + 2] - starts[at + 1], starts[at + 3] - starts[at + 2], starts[at + 4] - starts[at + 3], starts[at + 5] - starts[at + 4])) continue;
+      if (
+        !isFinderRatio(
+          starts[at + 1] - starts[at],
+          starts[at + 2] - starts[at + 1],
+          starts[at + 3] - starts[at + 2],
+          starts[at + 4] - starts[at + 3],
+          starts[at + 5] - starts[at + 4],
+        )
+      )
+        continue;
       const [point, size] = [{ x: (starts[at + 2] + starts[at + 3] - 1) / 2, y }, (starts[at + 5] - starts[at]) / 7];
       const upright = chord(marks, point, RAYS.length / 4, size);
       if (!upright) continue;
@@ -102,7 +138,11 @@ function timingFlaw({ width, data }, a, b, third, modules) {
   let [changes, last] = [0, 1];
   for (let along = 0; along <= 1; along += 1 / (3 * modules)) {
     const inwards = ((3 / modules) * (a.size + (b.size - a.size) * along)) / Math.cbrt(a.size * third.size ** 2);
-    const mark = data[Math.round(a.y + (b.y - a.y) * along + (third.y - a.y) * inwards) * width + Math.round(a.x + (b.x - a.x) * along + (third.x - a.x) * inwards)];
+    const mark =
+      data[
+        Math.round(a.y + (b.y - a.y) * along + (third.y - a.y) * inwards) * width +
+          Math.round(a.x + (b.x - a.x) * along + (third.x - a.x) * inwards)
+      ];
     changes += mark ^ last;
     last = mark;
   }
@@ -120,9 +160,22 @@ export function findCorners(marks) {
         const skew = 1 - (2 * cross(a, b, c)) / (top ** 2 + left ** 2);
         const growth = Math.max(a.size, b.size, c.size) / Math.min(a.size, b.size, c.size) - 1;
         if (skew > 0.35 || growth > 1 || modules < 12 || modules > 100) continue;
-        sets.push({ corners: [a, b, c], flaw: 2 * skew + growth + a.flaw + b.flaw + c.flaw + timingFlaw(marks, a, b, c, modules) + timingFlaw(marks, a, c, b, modules) });
+        sets.push({
+          corners: [a, b, c],
+          flaw:
+            2 * skew +
+            growth +
+            a.flaw +
+            b.flaw +
+            c.flaw +
+            timingFlaw(marks, a, b, c, modules) +
+            timingFlaw(marks, a, c, b, modules),
+        });
       }
     }
   }
-  return sets.sort((a, b) => a.flaw - b.flaw).slice(0, CORNERS_MAX).map(({ corners }) => corners);
+  return sets
+    .sort((a, b) => a.flaw - b.flaw)
+    .slice(0, CORNERS_MAX)
+    .map(({ corners }) => corners);
 }

@@ -17,7 +17,10 @@ function perspective([a, b, c], depths, side) {
     const ofA = (side - 1 - column - row) * depths[0];
     const ofB = (column - 3) * depths[1];
     const ofC = (row - 3) * depths[2];
-    return { x: (a.x * ofA + b.x * ofB + c.x * ofC) / (ofA + ofB + ofC), y: (a.y * ofA + b.y * ofB + c.y * ofC) / (ofA + ofB + ofC) };
+    return {
+      x: (a.x * ofA + b.x * ofB + c.x * ofC) / (ofA + ofB + ofC),
+      y: (a.y * ofA + b.y * ofB + c.y * ofC) / (ofA + ofB + ofC),
+    };
   };
 }
 
@@ -89,7 +92,9 @@ function bend(grid, lines, offsets) {
 function focus(image, grid, side) {
   const last = Math.round((side - 7) / FOCUS_STEP);
   const lines = Array.from({ length: last + 1 }, (_, at) => 3 + Math.round((at * (side - 7)) / last));
-  const parts = lines.flatMap((_, top) => lines.map((_, left) => ({ left, top, rank: Math.min(left + top, last - left + top, left + last - top) })));
+  const parts = lines.flatMap((_, top) =>
+    lines.map((_, left) => ({ left, top, rank: Math.min(left + top, last - left + top, left + last - top) })),
+  );
   const offsets = lines.map(() => /** @type {Point[]} */ ([]));
   const values = new Float32Array(49);
   for (const { left, top } of parts.sort((a, b) => a.rank - b.rank)) {
@@ -97,13 +102,24 @@ function focus(image, grid, side) {
     const contrast = (right, down) => {
       let sum = 0;
       for (let at = 0; at < 49; at++) {
-        values[at] = brightness(image, grid(lines[left] + right + (at % 7) - 3, lines[top] + down + Math.floor(at / 7) - 3));
+        values[at] = brightness(
+          image,
+          grid(lines[left] + right + (at % 7) - 3, lines[top] + down + Math.floor(at / 7) - 3),
+        );
         sum += (at % 7 ? (values[at] - values[at - 1]) ** 2 : 0) + (at < 7 ? 0 : (values[at] - values[at - 7]) ** 2);
       }
       return sum;
     };
-    const known = [offsets[top][left - 1], offsets[top][left + 1], offsets[top - 1]?.[left], offsets[top + 1]?.[left]].filter(Boolean);
-    const start = known.reduce((mean, { x, y }) => ({ x: mean.x + x / known.length, y: mean.y + y / known.length }), { x: 0, y: 0 });
+    const known = [
+      offsets[top][left - 1],
+      offsets[top][left + 1],
+      offsets[top - 1]?.[left],
+      offsets[top + 1]?.[left],
+    ].filter(Boolean);
+    const start = known.reduce((mean, { x, y }) => ({ x: mean.x + x / known.length, y: mean.y + y / known.length }), {
+      x: 0,
+      y: 0,
+    });
     // Contrast is a wave with a period of one module. Four samples give its phase.
     /** @param {(shift: number) => number} wave */
     const peak = (wave) => Math.atan2(wave(0.25) - wave(-0.25), wave(0) - wave(0.5)) / (2 * Math.PI);
@@ -117,29 +133,46 @@ function focus(image, grid, side) {
 export function* grids(image, corners, version) {
   const [side, lines, [a, b, c]] = [sideOf(version), alignmentLines(version), corners];
   // The area of a module falls with the cube of its depth.
-  let flat = perspective(corners, corners.map(({ size }) => size ** (-2 / 3)), side);
+  let flat = perspective(
+    corners,
+    corners.map(({ size }) => size ** (-2 / 3)),
+    side,
+  );
   if (version > 1) {
     // The last alignment pattern is a fourth point, which gives the depths exactly.
     const { x, y } = findAlignment(image, flat, side - 7, side - 7, 3 + (version >> 2));
     const d = flat(side - 7 + x, side - 7 + y);
-    flat = perspective(corners, [cross(d, b, c) / (13 - side), cross(a, d, c) / (side - 10), cross(a, b, d) / (side - 10)], side);
+    flat = perspective(
+      corners,
+      [cross(d, b, c) / (13 - side), cross(a, d, c) / (side - 10), cross(a, b, d) / (side - 10)],
+      side,
+    );
   }
   yield flat;
   yield focus(image, flat, side);
   if (lines.length === 2) return;
-  const offsets = lines.map((row) => lines.map((column) => (hasAlignment(version, column, row) ? findAlignment(image, flat, column, row, 3) : { x: 0, y: 0 })));
+  const offsets = lines.map((row) =>
+    lines.map((column) =>
+      hasAlignment(version, column, row) ? findAlignment(image, flat, column, row, 3) : { x: 0, y: 0 },
+    ),
+  );
   yield focus(image, bend(flat, lines, offsets), side);
 }
 
 /** Yields the modules, with 1 for dark: as they appear, then sharpened for a camera that is out of focus. @param {Grey} image @param {Grid} grid @param {number} side */
 export function* samples(image, grid, side) {
   const width = side + 2;
-  const data = new Uint8Array(width * width).map((_, at) => brightness(image, grid((at % width) - 1, Math.floor(at / width) - 1)) + 0.5);
+  const data = new Uint8Array(width * width).map(
+    (_, at) => brightness(image, grid((at % width) - 1, Math.floor(at / width) - 1)) + 0.5,
+  );
   const means = blur({ width, height: width, data }, 4).data;
   for (const sharpening of [0.05, 0.5]) {
     yield new Uint8Array(side * side).map((_, index) => {
       const at = (Math.floor(index / side) + 1) * width + (index % side) + 1;
-      return Number(data[at] + sharpening * (4 * data[at] - data[at - 1] - data[at + 1] - data[at - width] - data[at + width]) < means[at]);
+      return Number(
+        data[at] + sharpening * (4 * data[at] - data[at - 1] - data[at + 1] - data[at - width] - data[at + width]) <
+          means[at],
+      );
     });
   }
 }

@@ -12,10 +12,11 @@ const PIXELS_MAX = 1280;
 const PATIENCE_MS = 5000;
 
 /** @template T @param {Promise<T>} work @returns {Promise<T>} */
-const inTime = (work) => new Promise((resolve, reject) => {
-  const timer = setTimeout(reject, PATIENCE_MS);
-  work.then(resolve, reject).finally(() => clearTimeout(timer));
-});
+const inTime = (work) =>
+  new Promise((resolve, reject) => {
+    const timer = setTimeout(reject, PATIENCE_MS);
+    work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 
 export class Reader {
   #canvas = document.createElement("canvas");
@@ -30,7 +31,9 @@ export class Reader {
     const scale = Math.min(1, PIXELS_MAX / Math.max(video.videoWidth, video.videoHeight));
     const [width, height] = [video.videoWidth, video.videoHeight].map((pixels) => Math.round(pixels * scale));
     if (this.#canvas.width !== width || this.#canvas.height !== height) Object.assign(this.#canvas, { width, height });
-    const context = /** @type {CanvasRenderingContext2D} */ (this.#canvas.getContext("2d", { willReadFrequently: true }));
+    const context = /** @type {CanvasRenderingContext2D} */ (
+      this.#canvas.getContext("2d", { willReadFrequently: true })
+    );
     context.drawImage(video, 0, 0, width, height);
     const detected = await this.#detect();
     const codes = detected.length ? detected : await this.#decode(context.getImageData(0, 0, width, height));
@@ -47,7 +50,13 @@ export class Reader {
     try {
       this.#detector ??= /** @type {Detector} */ (new (Reflect.get(window, "BarcodeDetector"))());
       const found = await inTime(this.#detector.detect(this.#canvas));
-      return found.filter(({ rawValue }) => rawValue).map(({ rawValue, boundingBox: box }) => ({ text: rawValue, x: box.x + box.width / 2, y: box.y + box.height / 2 }));
+      return found
+        .filter(({ rawValue }) => rawValue)
+        .map(({ rawValue, boundingBox: box }) => ({
+          text: rawValue,
+          x: box.x + box.width / 2,
+          y: box.y + box.height / 2,
+        }));
     } catch {
       // The class is missing, or the system service behind it is.
       this.#detector = null;
@@ -61,11 +70,13 @@ export class Reader {
     if (this.#worker === null) return decode(frame, turn);
     try {
       const worker = (this.#worker ??= new Worker(new URL("worker.js", import.meta.url), { type: "module" }));
-      return await inTime(new Promise((resolve, reject) => {
-        worker.onmessage = (answer) => resolve(answer.data);
-        worker.onerror = reject;
-        worker.postMessage({ frame, turn }, [data.buffer]);
-      }));
+      return await inTime(
+        new Promise((resolve, reject) => {
+          worker.onmessage = (answer) => resolve(answer.data);
+          worker.onerror = reject;
+          worker.postMessage({ frame, turn }, [data.buffer]);
+        }),
+      );
     } catch {
       this.close();
       this.#worker = null;

@@ -15,7 +15,8 @@ const inverse = (a) => POWERS[255 - LOGARITHMS[a]];
 /** @param {number[]} polynomial @param {number} x */
 const evaluate = (polynomial, x) => polynomial.reduceRight((sum, term) => times(sum, x) ^ term, 0);
 /** Returns one term of the product of two polynomials. @param {number[]} a @param {number[]} b @param {number} degree */
-const productTerm = (a, b, degree) => a.reduce((sum, term, at) => (at > degree ? sum : sum ^ times(term, b[degree - at])), 0);
+const productTerm = (a, b, degree) =>
+  a.reduce((sum, term, at) => (at > degree ? sum : sum ^ times(term, b[degree - at])), 0);
 
 /** Returns the error locator and the number of errors, by the Berlekamp-Massey algorithm. @param {number[]} syndromes */
 function locateErrors(syndromes) {
@@ -48,6 +49,7 @@ export function correct(block, checks) {
   // Forney's formula gives each error's value.
   const evaluator = positions.map((_, degree) => productTerm(locator, syndromes, degree));
   const oddTerms = locator.map((term, degree) => (degree % 2) * term);
-  for (const at of positions) received[at] ^= times(evaluate(evaluator, POWERS[255 - at]), inverse(evaluate(oddTerms, POWERS[255 - at])));
+  for (const at of positions)
+    received[at] ^= times(evaluate(evaluator, POWERS[255 - at]), inverse(evaluate(oddTerms, POWERS[255 - at])));
   return received.slice(checks).reverse();
 }

@@ -13,7 +13,8 @@ export function readSegments(data, version) {
   /** @param {number} bits */
   function take(bits) {
     let value = 0;
-    for (const end = position + bits; position < end; position++) value = (value << 1) | ((data[position >> 3] >> (7 - (position & 7))) & 1);
+    for (const end = position + bits; position < end; position++)
+      value = (value << 1) | ((data[position >> 3] >> (7 - (position & 7))) & 1);
     return value;
   }
   const bytes = [];
@@ -39,7 +40,8 @@ export function readSegments(data, version) {
         const [base, count] = mode === NUMERIC ? [10, Math.min(left, 3)] : [45, Math.min(left, 2)];
         const group = take(Math.ceil(count * Math.log2(base)));
         if (group >= base ** count) return undefined;
-        for (let digit = count - 1; digit >= 0; digit--) bytes.push(ALPHABET.charCodeAt(Math.floor(group / base ** digit) % base));
+        for (let digit = count - 1; digit >= 0; digit--)
+          bytes.push(ALPHABET.charCodeAt(Math.floor(group / base ** digit) % base));
         left -= count;
       }
       if (position > 8 * data.length) return undefined;

@@ -49,7 +49,8 @@ export function alignmentLines(version) {
 }
 
 /** Returns whether an alignment pattern is where two of those lines cross. @param {number} version @param {number} x @param {number} y */
-export const hasAlignment = (version, x, y) => version > 1 && !(Math.min(x, y) === 6 && [6, sideOf(version) - 7].includes(Math.max(x, y)));
+export const hasAlignment = (version, x, y) =>
+  version > 1 && !(Math.min(x, y) === 6 && [6, sideOf(version) - 7].includes(Math.max(x, y)));
 
 /** The result of `dataModules` by version. @type {number[][]} */
 const orders = [];
@@ -66,7 +67,8 @@ function dataModules(version) {
       const [column, row] = [x, y].map((at) => lines.find((line) => Math.abs(line - at) <= 2));
       const isFinder = near <= 8 && (far <= 8 || far >= side - 8);
       const isVersion = version >= 7 && near < 6 && far >= side - 11;
-      if (y !== 6 && !isFinder && !isVersion && !(column && row && hasAlignment(version, column, row))) order.push(y * side + x);
+      if (y !== 6 && !isFinder && !isVersion && !(column && row && hasAlignment(version, column, row)))
+        order.push(y * side + x);
     }
   }
   return order;
@@ -78,7 +80,8 @@ function readFormat(modules, side) {
     let [first, second] = [0, 0];
     for (let bit = 0; bit < 15; bit++) {
       const expected = (format >> bit) & 1;
-      first += expected ^ modules[bit < 8 ? (bit < 6 ? bit : bit + 1) * side + 8 : 8 * side + (bit === 8 ? 7 : 14 - bit)];
+      first +=
+        expected ^ modules[bit < 8 ? (bit < 6 ? bit : bit + 1) * side + 8 : 8 * side + (bit === 8 ? 7 : 14 - bit)];
       second += expected ^ modules[bit < 8 ? 9 * side - 1 - bit : (side - 15 + bit) * side + 8];
     }
     return Math.min(first, second) + Math.max(first, second) / 16;
@@ -98,7 +101,12 @@ export function readSymbol(modules, version) {
   const dataTotal = total - count * checks;
   const blocks = Array.from({ length: count }, () => /** @type {number[]} */ ([]));
   for (let at = 0; at < total; at++) {
-    const codeword = order.slice(8 * at, 8 * at + 8).reduce((bits, index) => (bits << 1) | (modules[index] ^ Number(!mask(index % side, Math.floor(index / side)))), 0);
+    const codeword = order
+      .slice(8 * at, 8 * at + 8)
+      .reduce(
+        (bits, index) => (bits << 1) | (modules[index] ^ Number(!mask(index % side, Math.floor(index / side)))),
+        0,
+      );
     // The blocks take turns. An incomplete last round of data goes to the last blocks.
     blocks[(at < dataTotal - (dataTotal % count) ? at : at - dataTotal + count) % count].push(codeword);
   }

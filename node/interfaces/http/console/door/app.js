@@ -23,12 +23,14 @@ function show(screen, notice = "") {
 }
 
 /** @param {string} notice @param {string} label @param {() => unknown} action */
-const showObstacle = (notice, label, action) => show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
+const showObstacle = (notice, label, action) =>
+  show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
 
 const showPosition = (notice = "") => show(() => device.access && position(device.access, enter), notice);
 
 /** A weak network may interrupt the installation, so each contact tries again. */
-const install = () => storage.hasPage || navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }).catch(() => {});
+const install = () =>
+  storage.hasPage || navigator.serviceWorker?.register(url("/gate.js"), { scope: url("/gate") }).catch(() => {});
 
 const keepAwake = () => device.show && navigator.wakeLock?.request("screen").catch(() => {});
 
@@ -39,7 +41,8 @@ async function enter(code, notice = "") {
     if (code && waiting().length) await upload();
     if (code) await pair(code);
   } catch (error) {
-    if (!hasStatus(error, 401) && !device.show) return showObstacle(message(error), t("scanner.retry"), () => enter(code));
+    if (!hasStatus(error, 401) && !device.show)
+      return showObstacle(message(error), t("scanner.retry"), () => enter(code));
     notice = hasStatus(error, 401) ? t("scanner.pair.used") : message(error);
   }
   try {
@@ -52,7 +55,8 @@ async function enter(code, notice = "") {
   if (storage.isClosed) return;
   const { access } = device;
   if (!access) return show((signal) => welcome(enter, signal), notice);
-  if (!device.show && access.events.length === 1 && access.doors.length === 1) await remember({ show: access.events[0], gate: suggestedGate(access) });
+  if (!device.show && access.events.length === 1 && access.doors.length === 1)
+    await remember({ show: access.events[0], gate: suggestedGate(access) });
   sync();
   if (!device.show) return showPosition(notice);
   show((signal) => scanner(() => showPosition(), signal), notice);

@@ -17,7 +17,13 @@ const sha256 = async (/** @type {string} */ text) => new Uint8Array(await crypto
 /** Splits a ticket's ID, such as `1042-3-0-9f3a21`, or its number. @param {string} id */
 export function ticketId(id) {
   const [order, place, generation, print] = id.split("-");
-  return { number: `${order}-${place}`, order: Number(order), place: Number(place), generation: Number(generation), print };
+  return {
+    number: `${order}-${place}`,
+    order: Number(order),
+    place: Number(place),
+    generation: Number(generation),
+    print,
+  };
 }
 
 /** Returns the fields of a static code without verifying it. @param {string} code */
@@ -36,14 +42,21 @@ export function staticCode(code) {
     const [tag, value] = [varint(), varint()];
     fields[tag >> 3] = (tag & 7) === 2 ? new TextDecoder().decode(bytes.subarray(at, (at += value))) : value;
   }
-  return { id: String(fields[1]), type: Number(fields[2]) - 1, eventId: fields[4], payload: bytes.subarray(5, end), signature: bytes.subarray(end) };
+  return {
+    id: String(fields[1]),
+    type: Number(fields[2]) - 1,
+    eventId: fields[4],
+    payload: bytes.subarray(5, end),
+    signature: bytes.subarray(end),
+  };
 }
 
 /** Returns the ID that a code of either kind claims. @param {string} code */
 export const claimedId = (code) => ROTATING.exec(code)?.[1] ?? staticCode(code)?.id;
 
 /** @param {string} hash @param {BufferSource} key @param {BufferSource} data */
-const hmac = async (hash, key, data) => crypto.subtle.sign("HMAC", await crypto.subtle.importKey("raw", key, { name: "HMAC", hash }, false, ["sign"]), data);
+const hmac = async (hash, key, data) =>
+  crypto.subtle.sign("HMAC", await crypto.subtle.importKey("raw", key, { name: "HMAC", hash }, false, ["sign"]), data);
 
 /** Returns the one-time password of a rotating code. @param {string} eventKey @param {string} id @param {number} seconds */
 async function password(eventKey, id, seconds) {
@@ -59,14 +72,16 @@ async function password(eventKey, id, seconds) {
 export async function readCode(bundle, code, nowMs) {
   const [, id, shown, seconds] = ROTATING.exec(code) ?? [];
   if (id) {
-    if (shown !== await password(bundle.rotating_key, id, Number(seconds))) return FORGED;
+    if (shown !== (await password(bundle.rotating_key, id, Number(seconds)))) return FORGED;
     const isStale = Math.abs(Number(seconds) - nowMs / 1000) > ROTATING_AGE_MAX_S;
     return isStale ? "the barcode has expired, or the phone's clock is wrong" : { id, type: 0, isRotating: true };
   }
   const signed = staticCode(code);
   if (!signed) return "unknown ticket";
-  if (!await verify(fromBase64(bundle.public_key), signed.signature, signed.payload)) return FORGED;
-  return signed.eventId === bundle.event_id ? { id: signed.id, type: signed.type, isRotating: false } : "wrong performance: the ticket is for another event";
+  if (!(await verify(fromBase64(bundle.public_key), signed.signature, signed.payload))) return FORGED;
+  return signed.eventId === bundle.event_id
+    ? { id: signed.id, type: signed.type, isRotating: false }
+    : "wrong performance: the ticket is for another event";
 }
 
 /** Returns the hash under which another system's barcode is listed. @param {string} text */
@@ -87,5 +102,7 @@ export function readNumber(text) {
 export async function checkLetters(eventId, id) {
   const { number, print } = ticketId(id);
   const ofOrder = print ? (await sha256(`${eventId}:${number}:${print}`)).subarray(0, 3) : [];
-  return [...(await sha256(`${eventId}:${number}`)).subarray(0, 2), ...ofOrder].map((byte) => "BCDFGHJKLMNPQRSTVWXZ"[byte % 20]).join("");
+  return [...(await sha256(`${eventId}:${number}`)).subarray(0, 2), ...ofOrder]
+    .map((byte) => "BCDFGHJKLMNPQRSTVWXZ"[byte % 20])
+    .join("");
 }

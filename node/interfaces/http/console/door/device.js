@@ -25,7 +25,7 @@ export const device = {
   contactMs: 0,
 };
 
-export const loadDevice = async () => Object.assign(device, ...await read("device"));
+export const loadDevice = async () => Object.assign(device, ...(await read("device")));
 
 /** @param {Partial<typeof device>} changes */
 export function remember(changes) {
@@ -37,7 +37,9 @@ export const now = () => Date.now() + device.aheadMs;
 
 export function hasExpired() {
   const { access, contactMs } = device;
-  return Boolean(access && (now() >= (access.until_ms || Infinity) || (!access.is_paired && Date.now() > contactMs + UNPAIRED_MS)));
+  return Boolean(
+    access && (now() >= (access.until_ms || Infinity) || (!access.is_paired && Date.now() > contactMs + UNPAIRED_MS)),
+  );
 }
 
 /** Names a performance with its date. @param {Show} show */
@@ -57,7 +59,13 @@ export async function call(path, body, limitMs = 8000) {
   let answer;
   try {
     const headers = { "x-onsale-console": "1", ...(key && { authorization: `Bearer ${key}` }) };
-    const response = await fetch(url(path), { method: body ? "POST" : "GET", headers, body: JSON.stringify(body), cache: "no-store", signal: abort.signal });
+    const response = await fetch(url(path), {
+      method: body ? "POST" : "GET",
+      headers,
+      body: JSON.stringify(body),
+      cache: "no-store",
+      signal: abort.signal,
+    });
     answer = response.status === 204 ? null : await response.json();
     if (response.ok) return answer;
   } catch {
@@ -65,11 +73,14 @@ export async function call(path, body, limitMs = 8000) {
   } finally {
     clearTimeout(timer);
   }
-  throw new Problem(answer?.reason ? { ...answer, detail: detail(answer.detail ?? "") } : { detail: t("scanner.unreachable") });
+  throw new Problem(
+    answer?.reason ? { ...answer, detail: detail(answer.detail ?? "") } : { detail: t("scanner.unreachable") },
+  );
 }
 
 /** Returns whether a call failed because the cluster could not answer. @param {unknown} error */
-export const isOutage = (error) => error instanceof Problem && (error.status === 0 || error.status === 429 || error.status >= 500);
+export const isOutage = (error) =>
+  error instanceof Problem && (error.status === 0 || error.status === 429 || error.status >= 500);
 
 /** @param {unknown} error @param {number[]} statuses */
 export const hasStatus = (error, ...statuses) => error instanceof Problem && statuses.includes(error.status);

@@ -1,31 +1,71 @@
 // Compares names as people type them, like `units::text` on the node.
 
 const SEPARATORS = /[-_'`".,:;/()[\]“”„«»·•‧・、。「」《》\u060c\u02b9-\u02bf‘-‛′\u05f3\u2010-\u2015\u2212\u05be]/g;
-const IGNORED = /[\u0300-\u036f\u0591-\u05bd\u05bf-\u05c7\u064b-\u065f]|\u0670|\u0640|\p{Default_Ignorable_Code_Point}/gu;
+const IGNORED =
+  /[\u0300-\u036f\u0591-\u05bd\u05bf-\u05c7\u064b-\u065f]|\u0670|\u0640|\p{Default_Ignorable_Code_Point}/gu;
 
 /** @type {Record<string, string>} The letters that Unicode does not decompose. */
 const LETTERS = {
-  ß: "ss", æ: "ae", œ: "oe", þ: "th", ø: "o", ɔ: "o", ł: "l", đ: "d", ð: "d", ɖ: "d", ɗ: "d", ħ: "h", ı: "i", ŧ: "t", ŋ: "n", ɲ: "n",
-  ə: "a", ǝ: "a", ɓ: "b", ɛ: "e", ƙ: "k", ƴ: "y", ς: "σ", "\u06cc": "\u064a", "\u06a9": "\u0643",
+  ß: "ss",
+  æ: "ae",
+  œ: "oe",
+  þ: "th",
+  ø: "o",
+  ɔ: "o",
+  ł: "l",
+  đ: "d",
+  ð: "d",
+  ɖ: "d",
+  ɗ: "d",
+  ħ: "h",
+  ı: "i",
+  ŧ: "t",
+  ŋ: "n",
+  ɲ: "n",
+  ə: "a",
+  ǝ: "a",
+  ɓ: "b",
+  ɛ: "e",
+  ƙ: "k",
+  ƴ: "y",
+  ς: "σ",
+  "\u06cc": "\u064a",
+  "\u06a9": "\u0643",
 };
 
 /** @param {string} letter */
-const baseLetter = (letter) => (letter >= "ぁ" && letter <= "ゖ" ? String.fromCharCode(letter.charCodeAt(0) + 0x60) : (LETTERS[letter] ?? letter));
+const baseLetter = (letter) =>
+  letter >= "ぁ" && letter <= "ゖ" ? String.fromCharCode(letter.charCodeAt(0) + 0x60) : (LETTERS[letter] ?? letter);
 
 /** Returns a text without case, accents and punctuation, and also as passports spell it: `muller` and `mueller`. @param {string} text */
 export function spellings(text) {
   if (!/[^ -~]/.test(text)) return [text.toLowerCase().replace(SEPARATORS, "")];
   const plain = text.replaceAll("´", "").normalize("NFKD").toLowerCase().replace(SEPARATORS, "");
-  const passport = plain.replace(/([aou])\u0308/g, "$1e").replaceAll("a\u030a", "aa").replaceAll("ø", "oe").replace(/[əǝ]/g, "e");
-  return [...new Set([plain, passport])].map((one) => one.replace(IGNORED, "").replace(/[ß-ゖ]/g, baseLetter).normalize("NFC"));
+  const passport = plain
+    .replace(/([aou])\u0308/g, "$1e")
+    .replaceAll("a\u030a", "aa")
+    .replaceAll("ø", "oe")
+    .replace(/[əǝ]/g, "e");
+  return [...new Set([plain, passport])].map((one) =>
+    one
+      .replace(IGNORED, "")
+      .replace(/[ß-ゖ]/g, baseLetter)
+      .normalize("NFC"),
+  );
 }
 
 /** Returns the ID of a wristband or card as it is compared. @param {string} id */
-export const mediumKey = (id) => id.normalize("NFKC").toLowerCase().replace(/[ -/:-@[-`{-~]/g, "");
+export const mediumKey = (id) =>
+  id
+    .normalize("NFKC")
+    .toLowerCase()
+    .replace(/[ -/:-@[-`{-~]/g, "");
 
 /** Ignores spacing, except between numbers. @param {string} one @param {string} other */
 export function isSameName(one, other) {
-  const [ones, others] = [one, other].map((name) => spellings(name.replace(/(\d)\W+(?=\d)/g, "$1+")).map((key) => key.replace(/\s/g, "")));
+  const [ones, others] = [one, other].map((name) =>
+    spellings(name.replace(/(\d)\W+(?=\d)/g, "$1+")).map((key) => key.replace(/\s/g, "")),
+  );
   return ones.some((key) => others.includes(key));
 }
 

@@ -37,12 +37,24 @@ export function record(changed) {
 
 /** @param {Entry[]} uploaded */
 export const markSent = (uploaded) =>
-  record(uploaded.filter((entry) => journal.get(entry.scan.scan_id) === entry).map((entry) => ({ ...entry, state: "sent", sentMs: Date.now() })));
+  record(
+    uploaded
+      .filter((entry) => journal.get(entry.scan.scan_id) === entry)
+      .map((entry) => ({ ...entry, state: "sent", sentMs: Date.now() })),
+  );
 
 /** Leaves the scans that were sent by this time to the ticket list, which also knows if somebody else undid them. @param {number} listedMs */
 export async function settle(listedMs) {
-  await record(entries().filter(({ state, sentMs = 0 }) => state === "sent" && sentMs <= listedMs).map((entry) => ({ ...entry, state: "listed" })));
-  await forget(entries().slice(0, -RECENT_MAX).filter(({ state }) => state === "listed"));
+  await record(
+    entries()
+      .filter(({ state, sentMs = 0 }) => state === "sent" && sentMs <= listedMs)
+      .map((entry) => ({ ...entry, state: "listed" })),
+  );
+  await forget(
+    entries()
+      .slice(0, -RECENT_MAX)
+      .filter(({ state }) => state === "listed"),
+  );
 }
 
 /** @param {Entry[]} old */
@@ -60,7 +72,10 @@ export function withOwnScans(ticket) {
     // A season ticket can have the same ID at each of its performances.
     if (entry.eventId !== device.show?.event_id) continue;
     if (entry.state === "listed" || !entry.ticket.endsWith(print) || !entry.ticket.startsWith(`${number}-`)) continue;
-    scans = scans.filter(({ scan_id }) => scan_id !== entry.scan.scan_id).concat(entry.isUndone ? [] : entry.scan).sort((one, other) => one.at_ms - other.at_ms);
+    scans = scans
+      .filter(({ scan_id }) => scan_id !== entry.scan.scan_id)
+      .concat(entry.isUndone ? [] : entry.scan)
+      .sort((one, other) => one.at_ms - other.at_ms);
     if (ticketId(entry.ticket).generation > ticketId(id).generation) id = entry.ticket;
   }
   return { ...ticket, id, scans };

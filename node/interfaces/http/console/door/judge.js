@@ -28,7 +28,9 @@ async function find(bundle, { by, text }, nowMs) {
   const proof = by === "code" ? await readCode(bundle, text, nowMs) : undefined;
   if (typeof proof === "object") {
     // A genuine code of an order that is not listed was sold after the last update.
-    const ticket = orders[ticketId(proof.id).order] ? byNumber(proof.id) : { id: proof.id, type: bundle.types[proof.type] ?? "", place: "" };
+    const ticket = orders[ticketId(proof.id).order]
+      ? byNumber(proof.id)
+      : { id: proof.id, type: bundle.types[proof.type] ?? "", place: "" };
     return ticket ? { ticket, proof } : missing(proof.id);
   }
   const imported = byBarcode(await barcodeKey(text));
@@ -39,7 +41,8 @@ async function find(bundle, { by, text }, nowMs) {
   }
   if (proof) return ["invalid", proof];
   const typed = readNumber(text);
-  if (!typed || ![0, 5].includes(typed.letters.length)) return ["invalid", "not a valid ticket number: enter one like 1042-3-KQFMB"];
+  if (!typed || ![0, 5].includes(typed.letters.length))
+    return ["invalid", "not a valid ticket number: enter one like 1042-3-KQFMB"];
   const ticket = byNumber(typed.number);
   if (typed.letters && !typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number))) {
     return ["invalid", "wrong performance, or a typing error: check the ticket's date and number"];
@@ -53,22 +56,37 @@ function check(bundle, { ticket, proof }, scan) {
     const [shown, known] = [ticketId(proof.id), ticketId(ticket.id)];
     if (shown.print !== known.print) return ["invalid", "the barcode was issued before the event was reset"];
     if (shown.generation < known.generation) return ["revoked", "the ticket was reissued: ask for the new barcode"];
-    if (ticket.is_rotating_only && !proof.isRotating) return ["invalid", "only the rotating code is valid: ask for the mobile ticket"];
+    if (ticket.is_rotating_only && !proof.isRotating)
+      return ["invalid", "only the rotating code is valid: ask for the mobile ticket"];
   }
   if (ticket.scans?.some(({ scan_id }) => scan_id === scan.scan_id)) return undefined;
-  if (ticket.is_blocked) return ["blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"];
+  if (ticket.is_blocked)
+    return ["blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"];
   if (scan.exit) return undefined;
   const lacksHolder = bundle.real_names && !ticket.holder;
-  return refusal(bundle, ticket, scan) ?? (lacksHolder ? ["document_unknown", "no ID document is on file: send the attendee to the box office"] : undefined);
+  return (
+    refusal(bundle, ticket, scan) ??
+    (lacksHolder ? ["document_unknown", "no ID document is on file: send the attendee to the box office"] : undefined)
+  );
 }
 
 /** @param {Api["Kit"]} bundle @param {Claim} claim @param {Api["Passage"]} scan @returns {Promise<Api["Verdict"]>} */
 export async function judge(bundle, claim, scan) {
   let found = await find(bundle, claim, scan.at_ms);
-  if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid")) found = ["canceled", "the event is cancelled"];
-  if (Array.isArray(found)) return { passes: false, reason: found[0], advice: found[1], ticket: "", ticket_type: "", place: "", holder: "" };
+  if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid"))
+    found = ["canceled", "the event is cancelled"];
+  if (Array.isArray(found))
+    return { passes: false, reason: found[0], advice: found[1], ticket: "", ticket_type: "", place: "", holder: "" };
   const [ticket, proof] = [withOwnScans(found.ticket), found.proof];
   const [reason, advice] = check(bundle, { ticket, proof }, scan) ?? ["", ""];
   const id = proof && !reason ? proof.id : ticket.id;
-  return { passes: !reason, reason, advice, ticket: id, ticket_type: ticket.type, place: ticket.place, holder: ticket.holder ?? "" };
+  return {
+    passes: !reason,
+    reason,
+    advice,
+    ticket: id,
+    ticket_type: ticket.type,
+    place: ticket.place,
+    holder: ticket.holder ?? "",
+  };
 }

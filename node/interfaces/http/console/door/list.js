@@ -16,7 +16,12 @@ const HEAD_KEY = -1;
 const MATCHES_MAX = 30;
 
 /** `completeMs` is the cluster's time of the last complete update, or 0 during the first download. */
-export const list = { cursor: "", completeMs: 0, bundle: /** @type {Api["Kit"] | undefined} */ (undefined), typeNames: /** @type {TypeNames | undefined} */ (undefined) };
+export const list = {
+  cursor: "",
+  completeMs: 0,
+  bundle: /** @type {Api["Kit"] | undefined} */ (undefined),
+  typeNames: /** @type {TypeNames | undefined} */ (undefined),
+};
 
 /** @type {(Order | undefined)[]} By number. */
 export const orders = [];
@@ -73,16 +78,25 @@ export function byNumber(id) {
 /** @param {string} key */
 export function byBarcode(key) {
   const order = orders[marks.get(key) ?? 0];
-  return order?.tickets.find(({ barcode }) => barcode === key) ?? (order?.returned?.includes(key) ? /** @type {const} */ ("returned") : undefined);
+  return (
+    order?.tickets.find(({ barcode }) => barcode === key) ??
+    (order?.returned?.includes(key) ? /** @type {const} */ ("returned") : undefined)
+  );
 }
 
 /** @param {string} id */
-export const byMedium = (id) => orders[marks.get(`medium ${mediumKey(id)}`) ?? 0]?.tickets.find(({ medium }) => medium && mediumKey(medium) === mediumKey(id));
+export const byMedium = (id) =>
+  orders[marks.get(`medium ${mediumKey(id)}`) ?? 0]?.tickets.find(
+    ({ medium }) => medium && mediumKey(medium) === mediumKey(id),
+  );
 
 /** Finds tickets by parts of the holder's or the buyer's name. Whole words come first.
  * @param {string} query @param {() => boolean} isWanted Whether the search should continue. */
 export async function byName(query, isWanted) {
-  const parts = query.split(/\s+/).map(spellings).filter(([plain]) => plain);
+  const parts = query
+    .split(/\s+/)
+    .map(spellings)
+    .filter(([plain]) => plain);
   const words = parts.map((keys) => keys.map((key) => ` ${key} `));
   /** @param {string[]} names @param {string[][]} terms */
   const match = (names, terms) => names.some((name) => terms.every((keys) => keys.some((key) => name.includes(key))));
@@ -92,7 +106,11 @@ export async function byName(query, isWanted) {
     if (number % 2000 === 0) await new Promise((resolve) => setTimeout(resolve));
     for (const ticket of orders[number]?.tickets ?? []) {
       let names = searchable.get(ticket);
-      if (!names) searchable.set(ticket, (names = [ticket.holder, ticket.buyer].flatMap((name) => (name ? ` ${spellings(name).join(" ")} ` : []))));
+      if (!names)
+        searchable.set(
+          ticket,
+          (names = [ticket.holder, ticket.buyer].flatMap((name) => (name ? ` ${spellings(name).join(" ")} ` : []))),
+        );
       if (match(names, parts)) (match(names, words) ? exact : partial).push(ticket);
     }
   }

@@ -18,18 +18,24 @@ const CONFLICTS_MAX = 50;
 const WARN_BEFORE_END_MS = 30 * 60_000;
 
 /** @param {string | number} at */
-const clock = (at) => time(at, device.show?.time_zone ?? "", Math.abs(now() - new Date(at).getTime()) < 12 * 3600_000 ? "clock" : "day");
+const clock = (at) =>
+  time(at, device.show?.time_zone ?? "", Math.abs(now() - new Date(at).getTime()) < 12 * 3600_000 ? "clock" : "day");
 
 /** @param {Api["Passage"]} scan */
-export const passage = ({ exit, gate, at_ms }) => t(exit ? "scanner.left" : "scanner.entered", { gate, time: clock(at_ms) });
+export const passage = ({ exit, gate, at_ms }) =>
+  t(exit ? "scanner.left" : "scanner.entered", { gate, time: clock(at_ms) });
 
 /** @param {string} id */
-const ticketLine = (id) => [listedName(id), describe(id, "", (offlineBundle() && byNumber(id)?.place) ?? "")].filter(Boolean).join(" · ");
+const ticketLine = (id) =>
+  [listedName(id), describe(id, "", (offlineBundle() && byNumber(id)?.place) ?? "")].filter(Boolean).join(" · ");
 
 function connection() {
-  if (!link.isOnline) return offlineBundle() ? t("scanner.offline", { time: clock(list.completeMs) }) : t("scanner.connecting");
+  if (!link.isOnline)
+    return offlineBundle() ? t("scanner.offline", { time: clock(list.completeMs) }) : t("scanner.connecting");
   if (offlineBundle()) return t(storage.hasPage && !storage.hasFailed ? "scanner.online" : "scanner.online.unsaved");
-  return list.bundle ? t("scanner.downloading", { percent: Math.min(99, Math.floor((100 * orders.length) / (list.bundle.orders + 1))) }) : t("scanner.online.only");
+  return list.bundle
+    ? t("scanner.downloading", { percent: Math.min(99, Math.floor((100 * orders.length) / (list.bundle.orders + 1))) })
+    : t("scanner.online.only");
 }
 
 function warnings() {
@@ -39,7 +45,10 @@ function warnings() {
   const gate = gateName(device.gate, doors);
   return [
     link.problem,
-    doors.length && !device.isExit && !doors.some((door) => isAtDoor(gate, door)) && t("scanner.gate.closed", { doors: doors.join(", ") }),
+    doors.length &&
+      !device.isExit &&
+      !doors.some((door) => isAtDoor(gate, door)) &&
+      t("scanner.gate.closed", { doors: doors.join(", ") }),
     !isSecureContext && t("scanner.https"),
     storage.hasFailed && t("scanner.storage"),
     offlineBundle() && !storage.hasPage && t("scanner.uncached"),
@@ -48,10 +57,18 @@ function warnings() {
 }
 
 /** @param {Api["Conflict"]} conflict */
-const conflictRow = ({ ticket, reason, gate, at, earlier_gate, earlier_at }) => h("li", {}, h("div", {},
-  h("p", {}, t("scanner.because", { what: word("gate", reason), why: ticketLine(ticket) })),
-  earlier_at && quiet(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
-  quiet(t("scanner.entered", { gate, time: clock(at) }))));
+const conflictRow = ({ ticket, reason, gate, at, earlier_gate, earlier_at }) =>
+  h(
+    "li",
+    {},
+    h(
+      "div",
+      {},
+      h("p", {}, t("scanner.because", { what: word("gate", reason), why: ticketLine(ticket) })),
+      earlier_at && quiet(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
+      quiet(t("scanner.entered", { gate, time: clock(at) })),
+    ),
+  );
 
 /** Checking everybody out affects all doors, so a paired phone may not. */
 function checkOutControl() {
@@ -91,32 +108,58 @@ export function panels(onUndo, signal) {
     const listed = entry.state === "listed" && byNumber(entry.ticket);
     const isUndone = entry.isUndone || (listed && !listed.scans?.some(({ scan_id }) => scan_id === entry.scan.scan_id));
     const label = t("scanner.undo.ticket", { number: ticketId(entry.ticket).number });
-    return h("li", {}, h("div", {}, h("p", {}, ticketLine(entry.ticket)), quiet(passage(entry.scan))),
-      isUndone ? quiet(t("scanner.undone")) : h("button", { "aria-label": label, onclick: () => onUndo(entry) }, t("scanner.undo")));
+    return h(
+      "li",
+      {},
+      h("div", {}, h("p", {}, ticketLine(entry.ticket)), quiet(passage(entry.scan))),
+      isUndone
+        ? quiet(t("scanner.undone"))
+        : h("button", { "aria-label": label, onclick: () => onUndo(entry) }, t("scanner.undo")),
+    );
   }
 
   function draw() {
     const [count, { report }] = [waiting().length, link];
     const found = report?.conflicts ?? [];
     status.className = link.isOnline ? "quiet online" : "quiet";
-    fill(status, connection(), count > 0 && ` · ${t("scanner.waiting", { count })}`,
-      found.length > 0 && h("span", { class: "warning" }, ` · ${t("scanner.conflicts", { count: found.length })}`));
+    fill(
+      status,
+      connection(),
+      count > 0 && ` · ${t("scanner.waiting", { count })}`,
+      found.length > 0 && h("span", { class: "warning" }, ` · ${t("scanner.conflicts", { count: found.length })}`),
+    );
     refill(notes, warnings(), () => warnings().map((text) => h("p", { class: "warning" }, text)));
     sound.hidden = hasSound();
 
     recent.draw(t("scanner.recent"), () => {
-      const own = entries().filter(({ eventId }) => eventId === device.show?.event_id).slice(-RECENT_MAX).reverse();
+      const own = entries()
+        .filter(({ eventId }) => eventId === device.show?.event_id)
+        .slice(-RECENT_MAX)
+        .reverse();
       return own.length ? h("ul", {}, own.map(recentRow)) : quiet(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
     inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () => [
-      h("ul", {}, report?.areas.map((area) => h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)))),
+      h(
+        "ul",
+        {},
+        report?.areas.map((area) =>
+          h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)),
+        ),
+      ),
       Boolean(report?.inside) && checkOutControl(),
     ]);
     conflicts.element.hidden = !found.length;
     conflicts.draw(t("scanner.conflicts", { count: found.length }), () => [
       quiet(t("scanner.conflicts.hint")),
-      h("ul", {}, found.sort((one, other) => Date.parse(other.at) - Date.parse(one.at)).slice(0, CONFLICTS_MAX).map(conflictRow)),
+      h(
+        "ul",
+        {},
+        found
+          .sort((one, other) => Date.parse(other.at) - Date.parse(one.at))
+          .slice(0, CONFLICTS_MAX)
+          .map(conflictRow),
+      ),
     ]);
   }
 

@@ -50,7 +50,7 @@ export async function checkIn(claim, document) {
   /** @type {Api["Verdict"] | undefined} */
   const answer = await ask("/redeem", { [claim.by]: claim.text, gate, exit, scan_id, document });
   const [scan, bundle] = [{ scan_id, gate, exit, at_ms: now() }, offlineBundle()];
-  const verdict = answer ?? (bundle && waiting().length < WAITING_MAX && await judge(bundle, claim, scan));
+  const verdict = answer ?? (bundle && waiting().length < WAITING_MAX && (await judge(bundle, claim, scan)));
   if (!verdict) throw new Error(t("scanner.full"));
   if (answer || verdict.passes) unanswered.delete(subject);
   if (verdict.passes) {
@@ -71,8 +71,11 @@ export async function undo(entry) {
 
 /** @param {string} q @param {boolean} asksNode Whether to include the latest sales. @param {() => boolean} isWanted
  * @returns {Promise<{tickets: Match[], has_more: boolean}>} */
-export const search = async (q, asksNode, isWanted) => ((asksNode || !offlineBundle()) && await ask("/search", { q })) || byName(q, isWanted);
+export const search = async (q, asksNode, isWanted) =>
+  ((asksNode || !offlineBundle()) && (await ask("/search", { q }))) || byName(q, isWanted);
 
 /** Returns the claim with which a search result is checked in. @param {Match} ticket @returns {Promise<Claim>} */
-export const claimOf = async ({ id, number }) =>
-  ({ by: "number", text: number ?? `${ticketId(id).number}-${await checkLetters(device.show?.event_id ?? 0, id)}` });
+export const claimOf = async ({ id, number }) => ({
+  by: "number",
+  text: number ?? `${ticketId(id).number}-${await checkLetters(device.show?.event_id ?? 0, id)}`,
+});

@@ -21,10 +21,19 @@ const NODE_RESULTS_MS = 40_000;
 const NAME_MAX = 100;
 
 /** @param {string} id @param {string} label */
-const textField = (id, label) => h("input", {
-  id, "aria-label": label, placeholder: label, required: true, maxlength: 1024,
-  autocomplete: "off", autocapitalize: "off", autocorrect: "off", spellcheck: "false", enterkeyhint: "go",
-});
+const textField = (id, label) =>
+  h("input", {
+    id,
+    "aria-label": label,
+    placeholder: label,
+    required: true,
+    maxlength: 1024,
+    autocomplete: "off",
+    autocapitalize: "off",
+    autocorrect: "off",
+    spellcheck: "false",
+    enterkeyhint: "go",
+  });
 
 /** @param {HTMLInputElement} field @param {string} label @param {(text: string) => unknown} onText */
 function fieldForm(field, label, onText) {
@@ -47,19 +56,39 @@ function matchList(onChoose, onClose) {
   function row(ticket) {
     const [{ id, type, place, holder, buyer }, last] = [ticket, ticket.scans?.at(-1)];
     const onclick = (/** @type {MouseEvent} */ event) => event.detail < 2 && onChoose(ticket);
-    return h("li", {},
-      h("div", { id: `match-${id}` }, h("p", {}, holder || buyer), holder && buyer && buyer !== holder && quiet(t("scanner.buyer", { name: buyer })),
-        quiet(describe(id, type, place)), last && h("p", { class: "warning" }, passage(last))),
-      h("button", { "aria-describedby": `match-${id}`, onclick }, t(device.isExit ? "scanner.check.out" : "scanner.check.in")));
+    return h(
+      "li",
+      {},
+      h(
+        "div",
+        { id: `match-${id}` },
+        h("p", {}, holder || buyer),
+        holder && buyer && buyer !== holder && quiet(t("scanner.buyer", { name: buyer })),
+        quiet(describe(id, type, place)),
+        last && h("p", { class: "warning" }, passage(last)),
+      ),
+      h(
+        "button",
+        { "aria-describedby": `match-${id}`, onclick },
+        t(device.isExit ? "scanner.check.out" : "scanner.check.in"),
+      ),
+    );
   }
 
   /** Returns whether anything matches. @param {string} query */
   async function find(query, asksNode = false, typedMs = Date.now()) {
     const own = (current = { query, asksNode, typedMs });
-    const found = query ? await search(query, asksNode, () => asksNode || own === current) : { tickets: [], has_more: false };
+    const found = query
+      ? await search(query, asksNode, () => asksNode || own === current)
+      : { tickets: [], has_more: false };
     const tickets = found.tickets.map(withOwnScans);
     const hint = found.has_more ? t("scanner.more") : !tickets.length && t("scanner.unmatched");
-    if (own === current) refill(element, [query, tickets, device.isExit], () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint), button(t("close"), onClose)]);
+    if (own === current)
+      refill(
+        element,
+        [query, tickets, device.isExit],
+        () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint), button(t("close"), onClose)],
+      );
     return tickets.length > 0;
   }
 
@@ -79,14 +108,17 @@ export function scanner(onChange, signal) {
   let [turn, typing] = [Promise.resolve(), 0];
 
   /** Runs one task at a time, so that each scan knows the one before it. @param {() => Promise<unknown>} task */
-  const inTurn = (task) => (turn = turn.then(async () => {
-    if (signal.aborted) return;
-    verdict.say("", t("scanner.checking"));
-    identify.hidden = true;
-    await task().catch((error) => verdict.say("unknown", t("scanner.unknown"), t("scanner.again", { why: message(error) })));
-    announce();
-    matches.refresh();
-  }));
+  const inTurn = (task) =>
+    (turn = turn.then(async () => {
+      if (signal.aborted) return;
+      verdict.say("", t("scanner.checking"));
+      identify.hidden = true;
+      await task().catch((error) =>
+        verdict.say("unknown", t("scanner.unknown"), t("scanner.again", { why: message(error) })),
+      );
+      announce();
+      matches.refresh();
+    }));
 
   /** @param {Claim} claim @param {import("./verdict.js").Verdict} result */
   function present(claim, result) {
@@ -105,7 +137,7 @@ export function scanner(onChange, signal) {
     matches.find("");
     const known = await recognise(text);
     if (known) return decide(known);
-    if (text.length <= NAME_MAX && await matches.find(text, true)) return verdict.say("", t("scanner.choose"));
+    if (text.length <= NAME_MAX && (await matches.find(text, true))) return verdict.say("", t("scanner.choose"));
     // The node may know a barcode or a wristband that the phone does not.
     for (const by of /** @type {const} */ (["code", "medium"])) {
       const result = await checkIn({ by, text });
@@ -120,7 +152,10 @@ export function scanner(onChange, signal) {
   async function onCode(text) {
     // The phone's own pairing code is often still in view, and so is the ticket whose holder is being identified.
     const [, pairing] = text.split("/gate#pair=");
-    if (pairing) return pairing === device.code ? undefined : verdict.say("unknown", t("scanner.unknown"), t("scanner.pair.again"));
+    if (pairing)
+      return pairing === device.code
+        ? undefined
+        : verdict.say("unknown", t("scanner.unknown"), t("scanner.pair.again"));
     if (!identify.hidden && (claimedId(text) ?? text) === (claimedId(identified.text) ?? identified.text)) return;
     if (!field.value) matches.find("");
     await inTurn(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
@@ -139,13 +174,26 @@ export function scanner(onChange, signal) {
 
   const matches = matchList(onChoose, closeMatches);
   // A barcode reader may type the next ticket into this field.
-  const identify = fieldForm(documentField, t("scanner.verify"), (text) => inTurn(() => (claimedId(text) ? onTyped(text) : decide(identified, text))));
+  const identify = fieldForm(documentField, t("scanner.verify"), (text) =>
+    inTurn(() => (claimedId(text) ? onTyped(text) : decide(identified, text))),
+  );
   identify.hidden = true;
-  const { top, sound, sections } = panels((entry) => inTurn(async () => {
-    await undo(entry);
-    verdict.say("", t("scanner.undone"), describe(entry.ticket, "", ""));
-  }), signal);
-  const direction = select({ id: "way", "aria-label": t("scanner.way") }, [["in", t("scanner.in")], ["out", t("scanner.out")]], device.isExit ? "out" : "in");
+  const { top, sound, sections } = panels(
+    (entry) =>
+      inTurn(async () => {
+        await undo(entry);
+        verdict.say("", t("scanner.undone"), describe(entry.ticket, "", ""));
+      }),
+    signal,
+  );
+  const direction = select(
+    { id: "way", "aria-label": t("scanner.way") },
+    [
+      ["in", t("scanner.in")],
+      ["out", t("scanner.out")],
+    ],
+    device.isExit ? "out" : "in",
+  );
   const heading = h("h1", {}, device.show && title(device.show));
 
   direction.addEventListener("change", () => {
@@ -154,24 +202,46 @@ export function scanner(onChange, signal) {
   });
   field.addEventListener("input", () => {
     clearTimeout(typing);
-    typing = setTimeout(() => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}), TYPING_MS);
+    typing = setTimeout(
+      () => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}),
+      TYPING_MS,
+    );
   });
   // A barcode reader types wherever the focus is. Focusing the field in advance would cover the camera with a keyboard.
-  addEventListener("keydown", (event) => {
-    if (/^\S$/.test(event.key) && !event.ctrlKey && !event.metaKey && (event.target !== documentField || identify.hidden) && event.target !== field) {
-      field.value = "";
-      field.focus();
-    }
-  }, { signal });
-  addEventListener("updated", () => {
-    fill(heading, device.show && title(device.show));
-    matches.refresh();
-  }, { signal });
+  addEventListener(
+    "keydown",
+    (event) => {
+      if (
+        /^\S$/.test(event.key) &&
+        !event.ctrlKey &&
+        !event.metaKey &&
+        (event.target !== documentField || identify.hidden) &&
+        event.target !== field
+      ) {
+        field.value = "";
+        field.focus();
+      }
+    },
+    { signal },
+  );
+  addEventListener(
+    "updated",
+    () => {
+      fill(heading, device.show && title(device.show));
+      matches.refresh();
+    },
+    { signal },
+  );
 
   return [
     bar(h("div", {}, heading, quiet(device.gate)), button(t("scanner.change"), onChange)),
-    top, verdict.element, identify,
+    top,
+    verdict.element,
+    identify,
     fieldForm(field, t("scanner.check"), (text) => inTurn(() => onTyped(text))),
-    matches.element, viewfinder(onCode, signal), bar(direction, sound), sections,
+    matches.element,
+    viewfinder(onCode, signal),
+    bar(direction, sound),
+    sections,
   ];
 }

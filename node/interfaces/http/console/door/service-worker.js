@@ -22,5 +22,7 @@ worker.addEventListener("activate", (/** @type {any} */ event) => event.waitUnti
 worker.addEventListener("fetch", (/** @type {any} */ event) => {
   const [url] = event.request.url.split(/[?#]/);
   if (!cachedUrls.includes(url)) return;
-  event.respondWith(caches.match(url, { cacheName, ignoreVary: true }).then((cached) => cached ?? fetch(event.request)));
+  event.respondWith(
+    caches.match(url, { cacheName, ignoreVary: true }).then((cached) => cached ?? fetch(event.request)),
+  );
 });

@@ -36,21 +36,29 @@ function languageButton() {
 /** @param {(code?: string | null) => Promise<void>} enter Pairs if there is a code, and opens the next screen. @param {AbortSignal} signal */
 export function welcome(enter, signal) {
   const [camera, problem] = [h("div", { class: "stack" }), h("p", { class: "problem", role: "alert" })];
-  const onCode = async (/** @type {string} */ text) => (pairingCode(text) ? enter(pairingCode(text)) : void fill(problem, t("scanner.pair.wrong")));
+  const onCode = async (/** @type {string} */ text) =>
+    pairingCode(text) ? enter(pairingCode(text)) : void fill(problem, t("scanner.pair.wrong"));
   return [
     h("h1", {}, t("scanner.title")),
     h("p", {}, t("scanner.pair.how")),
-    fill(camera, button(t("scanner.pair"), () => fill(camera, viewfinder(onCode, signal)), "primary")),
+    fill(
+      camera,
+      button(t("scanner.pair"), () => fill(camera, viewfinder(onCode, signal)), "primary"),
+    ),
     problem,
-    form(input(t("scanner.key"), "key", { type: "password", required: true }), h("button", {}, t("scanner.continue")), async ({ key }) => {
-      if (pairingCode(key)) return enter(pairingCode(key.trim()));
-      sessionStorage.setItem("gate-key", encodeURI(key.trim()));
-      await refreshAccess().catch((error) => {
-        sessionStorage.removeItem("gate-key");
-        throw error;
-      });
-      return enter();
-    }),
+    form(
+      input(t("scanner.key"), "key", { type: "password", required: true }),
+      h("button", {}, t("scanner.continue")),
+      async ({ key }) => {
+        if (pairingCode(key)) return enter(pairingCode(key.trim()));
+        sessionStorage.setItem("gate-key", encodeURI(key.trim()));
+        await refreshAccess().catch((error) => {
+          sessionStorage.removeItem("gate-key");
+          throw error;
+        });
+        return enter();
+      },
+    ),
     anchor(t("scanner.session"), "/"),
     quiet(t("scanner.install")),
     languageButton(),
@@ -58,10 +66,13 @@ export function welcome(enter, signal) {
 }
 
 /** A pairing allows only a number after the name of a door. @param {string} gate @param {string[]} doors */
-const isAllowed = (gate, doors) => !doors.length || doors.some((door) => isSameName(door, gate) || isSameName(door, gate.replace(/[ _#-]*\p{N}+$/u, "")));
+const isAllowed = (gate, doors) =>
+  !doors.length ||
+  doors.some((door) => isSameName(door, gate) || isSameName(door, gate.replace(/[ _#-]*\p{N}+$/u, "")));
 
 /** Returns the phone's name if that can be its gate, or else its first door. @param {import("./device.js").Access} access */
-export const suggestedGate = ({ name, doors, is_paired }) => (is_paired && isAllowed(name, doors) && fits(name) ? name : (doors[0] ?? ""));
+export const suggestedGate = ({ name, doors, is_paired }) =>
+  is_paired && isAllowed(name, doors) && fits(name) ? name : (doors[0] ?? "");
 
 /** @param {string} gate */
 const fits = (gate) => new TextEncoder().encode(gate).length <= GATE_BYTES_MAX;
@@ -75,13 +86,30 @@ async function leave() {
 /** @param {import("./device.js").Access} access @param {() => Promise<void>} enter */
 export function position(access, enter) {
   const { events, doors } = access;
-  const distance = (/** @type {import("./device.js").Show} */ show) => (show.cancelled ? Number.MAX_VALUE : Math.abs(new Date(show.starts_at ?? 0).getTime() - now()));
+  const distance = (/** @type {import("./device.js").Show} */ show) =>
+    show.cancelled ? Number.MAX_VALUE : Math.abs(new Date(show.starts_at ?? 0).getTime() - now());
   const chosen = device.show ?? [...events].sort((one, other) => distance(one) - distance(other))[0];
   const hint = doors.length ? t("scanner.doors", { doors: doors.join(", ") }) : t("scanner.gate.hint");
   const fields = [
-    field(t("scanner.event"), select({ id: "event", name: "event" }, events.map((show) => [show.event_id, title(show)]), chosen?.event_id)),
-    input(t("scanner.gate"), "gate", { required: true, pattern: ".*\\S.*", list: "doors", value: device.gate || suggestedGate(access) }, hint),
-    h("datalist", { id: "doors" }, doors.map((value) => h("option", { value }))),
+    field(
+      t("scanner.event"),
+      select(
+        { id: "event", name: "event" },
+        events.map((show) => [show.event_id, title(show)]),
+        chosen?.event_id,
+      ),
+    ),
+    input(
+      t("scanner.gate"),
+      "gate",
+      { required: true, pattern: ".*\\S.*", list: "doors", value: device.gate || suggestedGate(access) },
+      hint,
+    ),
+    h(
+      "datalist",
+      { id: "doors" },
+      doors.map((value) => h("option", { value })),
+    ),
   ];
   /** @param {Record<string, string>} given */
   async function start(given) {
@@ -97,7 +125,9 @@ export function position(access, enter) {
   }
   return [
     h("h1", {}, t("scanner.title")),
-    events.length ? form(fields, h("button", { class: "primary" }, t("scanner.start")), start) : h("p", {}, t("scanner.none")),
+    events.length
+      ? form(fields, h("button", { class: "primary" }, t("scanner.start")), start)
+      : h("p", {}, t("scanner.none")),
     h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), leave)),
     quiet(t("scanner.install")),
   ];

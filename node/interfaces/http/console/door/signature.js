@@ -11,7 +11,8 @@ const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 const reduce = (value) => ((value % PRIME) + PRIME) % PRIME;
 
 /** @param {bigint} base @param {bigint} exponent */
-const power = (base, exponent) => [...exponent.toString(2)].reduce((value, bit) => reduce(value * value * (bit === "1" ? base : 1n)), 1n);
+const power = (base, exponent) =>
+  [...exponent.toString(2)].reduce((value, bit) => reduce(value * value * (bit === "1" ? base : 1n)), 1n);
 
 /** @param {bigint} dividend @param {bigint} divisor */
 const divide = (dividend, divisor) => reduce(dividend * power(divisor, PRIME - 2n));
@@ -33,7 +34,9 @@ function point(encoded) {
 
 /** @param {Point} one @param {Point} other @returns {Point} */
 function add([x1, y1, z1, t1], [x2, y2, z2, t2]) {
-  const [xTop, yTop, z, t] = [x1 * y2 + y1 * x2, y1 * y2 + x1 * x2, z1 * z2, CURVE_D * t1 * t2].map((value) => value % PRIME);
+  const [xTop, yTop, z, t] = [x1 * y2 + y1 * x2, y1 * y2 + x1 * x2, z1 * z2, CURVE_D * t1 * t2].map(
+    (value) => value % PRIME,
+  );
   return [xTop * (z - t), yTop * (z + t), (z + t) * (z - t), xTop * yTop].map((value) => value % PRIME);
 }
 
@@ -55,7 +58,8 @@ export async function verifyByArithmetic(key, signature, payload) {
 }
 
 /** @param {Bytes} key @param {Bytes} signature @param {Bytes} payload */
-export const verify = (key, signature, payload) => crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]).then(
-  (imported) => crypto.subtle.verify("Ed25519", imported, signature, payload),
-  () => verifyByArithmetic(key, signature, payload),
-);
+export const verify = (key, signature, payload) =>
+  crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]).then(
+    (imported) => crypto.subtle.verify("Ed25519", imported, signature, payload),
+    () => verifyByArithmetic(key, signature, payload),
+  );

@@ -20,10 +20,11 @@ tabs.onmessage = () => {
 };
 
 /** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-const result = (request) => new Promise((resolve, reject) => {
-  request.onsuccess = () => resolve(request.result);
-  request.onerror = () => reject(request.error);
-});
+const result = (request) =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
 
 async function connect() {
   const request = indexedDB.open(NAME, 1);
@@ -44,10 +45,13 @@ async function begin(name, mode) {
 }
 
 /** Returns a store's values in the order of their keys. @param {string} name @returns {Promise<any[]>} */
-export const read = (name) => begin(name, "readonly").then((store) => result(store.getAll())).catch(() => {
-  storage.hasFailed = true;
-  return [];
-});
+export const read = (name) =>
+  begin(name, "readonly")
+    .then((store) => result(store.getAll()))
+    .catch(() => {
+      storage.hasFailed = true;
+      return [];
+    });
 
 /** Runs one transaction, and returns whether it was stored. @param {string} name @param {(store: IDBObjectStore) => unknown} change */
 export async function write(name, change) {

@@ -24,7 +24,8 @@ export const link = {
 };
 
 /** Returns the rules of the chosen event, once all its tickets are on the phone. */
-export const offlineBundle = () => (list.completeMs && list.bundle?.event_id === device.show?.event_id ? list.bundle : undefined);
+export const offlineBundle = () =>
+  list.completeMs && list.bundle?.event_id === device.show?.event_id ? list.bundle : undefined;
 
 export const announce = () => dispatchEvent(new Event("changed"));
 
@@ -56,11 +57,22 @@ export async function upload() {
     }
     // An undo goes first, or the ticket's next scan would be a conflict meanwhile.
     const first = queue.find(({ isUndone }) => isUndone) ?? queue[0];
-    const { eventId, ticket, scan: { scan_id, gate } } = first;
-    const batch = first.isUndone ? [first] : queue.filter((entry) => entry.eventId === eventId && entry.scan.gate === gate).slice(0, UPLOAD_MAX);
+    const {
+      eventId,
+      ticket,
+      scan: { scan_id, gate },
+    } = first;
+    const batch = first.isUndone
+      ? [first]
+      : queue.filter((entry) => entry.eventId === eventId && entry.scan.gate === gate).slice(0, UPLOAD_MAX);
     try {
       if (first.isUndone) await call(gatePath("/undo", eventId), { ticket, scan_id, gate });
-      else await call(gatePath("/scans", eventId), { scans: batch.map(({ ticket, scan }) => ({ ticket, ...scan })) }, 30_000);
+      else
+        await call(
+          gatePath("/scans", eventId),
+          { scans: batch.map(({ ticket, scan }) => ({ ticket, ...scan })) },
+          30_000,
+        );
       link.reportDueMs = 0;
       await markSent(batch);
     } catch (error) {
@@ -78,10 +90,13 @@ async function download(eventId) {
     const askedMs = Date.now();
     /** @type {import("./list.js").Update} */
     const update = await call(gatePath(`/updates?cursor=${list.cursor}`, eventId), undefined, 60_000);
-    if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS) remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
+    if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS)
+      remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
     // A new key means that test mode has ended. Its tickets are gone, and real ones get their numbers.
     if (list.bundle && list.bundle.public_key !== update.bundle.public_key) {
-      await forget(entries().filter((entry) => entry.eventId === eventId && (entry.isUndone || entry.state !== "waiting")));
+      await forget(
+        entries().filter((entry) => entry.eventId === eventId && (entry.isUndone || entry.state !== "waiting")),
+      );
     }
     // The node prepares the next response while this one is stored.
     await storing;
@@ -117,7 +132,8 @@ async function contact() {
   announce();
   if (link.report && Date.now() < link.reportDueMs) return;
   const report = await call(gatePath("", eventId)).catch(() => link.report);
-  if (report && eventId === device.show?.event_id) Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
+  if (report && eventId === device.show?.event_id)
+    Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
 }
 
 let timer = 0;

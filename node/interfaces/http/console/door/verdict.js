@@ -25,7 +25,10 @@ function typeName(type) {
 }
 
 /** @param {string} id @param {string} type @param {string} place */
-export const describe = (id, type, place) => [id && t("scanner.ticket", { number: ticketId(id).number }), seatName(place), typeName(type)].filter(Boolean).join(" · ");
+export const describe = (id, type, place) =>
+  [id && t("scanner.ticket", { number: ticketId(id).number }), seatName(place), typeName(type)]
+    .filter(Boolean)
+    .join(" · ");
 
 /** Returns the name that the ticket list has now. @param {string} id */
 export function listedName(id) {
@@ -38,19 +41,33 @@ function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
   // An exit accepts used tickets too, so it must not look or sound like an entry.
   if (passes && exit) return ["out", t("scanner.goodbye"), ""];
-  if (passes && isOffline && offlineBundle()?.real_names) return ["unknown", t("scanner.identify"), t("scanner.compare")];
-  if (passes && by === "number" && !readNumber(text)?.letters) return ["unknown", t("scanner.date"), t("scanner.date.hint")];
+  if (passes && isOffline && offlineBundle()?.real_names)
+    return ["unknown", t("scanner.identify"), t("scanner.compare")];
+  if (passes && by === "number" && !readNumber(text)?.letters)
+    return ["unknown", t("scanner.date"), t("scanner.date.hint")];
   if (passes) return ["yes", t("scanner.enter"), ""];
   if (isOffline && advice === NOT_FOUND) return ["no", t("scanner.stop"), t("scanner.nothing.offline")];
   const eventId = staticCode(text)?.eventId;
   const other = eventId !== device.show?.event_id && device.access?.events.find(({ event_id }) => event_id === eventId);
   if (other && reason === "invalid") return ["no", t("scanner.stop"), t("scanner.other", { show: title(other) })];
-  return ["no", t("scanner.stop"), LABELLED.includes(reason) ? t("scanner.because", { what: word("gate", reason), why: detail(advice) }) : detail(advice)];
+  return [
+    "no",
+    t("scanner.stop"),
+    LABELLED.includes(reason)
+      ? t("scanner.because", { what: word("gate", reason), why: detail(advice) })
+      : detail(advice),
+  ];
 }
 
 /** @param {AbortSignal} signal */
 export function verdictPanel(signal) {
-  const [headline, advice, name, ticket, footer] = [h("p", { class: "word" }), h("p", { class: "advice" }), h("p"), h("p"), h("small")];
+  const [headline, advice, name, ticket, footer] = [
+    h("p", { class: "word" }),
+    h("p", { class: "advice" }),
+    h("p"),
+    h("p"),
+    h("small"),
+  ];
   const element = h("div", { id: "verdict", role: "status", "data-count": 0 }, headline, advice, name, ticket, footer);
   let [fading, shownId] = [0, ""];
 
@@ -63,7 +80,10 @@ export function verdictPanel(signal) {
     fill(advice, why);
     fill(name, verdict?.holder || listedName(shownId));
     fill(ticket, verdict && describe(shownId, verdict.ticket_type, verdict.place));
-    fill(footer, device.show && t(verdict?.isOffline ? "scanner.for.offline" : "scanner.for", { show: title(device.show) }));
+    fill(
+      footer,
+      device.show && t(verdict?.isOffline ? "scanner.for.offline" : "scanner.for", { show: title(device.show) }),
+    );
     if (!tone) return;
     element.dataset.count = String(Number(element.dataset.count) + 1);
     element.scrollIntoView({ block: "nearest" });
@@ -85,7 +105,9 @@ export function verdictPanel(signal) {
   }
 
   // The name may have been erased.
-  addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), { signal });
+  addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), {
+    signal,
+  });
   say("", ready());
   return { element, say, show };
 }

@@ -6,7 +6,10 @@ import { t } from "../text.js";
 
 /** @param {(text: string) => Promise<void>} onCode @param {AbortSignal} signal Stops the camera. */
 export function viewfinder(onCode, signal) {
-  const [video, controls] = [h("video", { id: "camera", hidden: true, "aria-hidden": "true" }), h("div", { class: "stack" })];
+  const [video, controls] = [
+    h("video", { id: "camera", hidden: true, "aria-hidden": "true" }),
+    h("div", { class: "stack" }),
+  ];
   const torch = button(t("camera.torch"), () => {
     const isOn = torch.getAttribute("aria-pressed") !== "true";
     torch.setAttribute("aria-pressed", String(isOn));
@@ -16,7 +19,12 @@ export function viewfinder(onCode, signal) {
   function onState(state) {
     video.hidden = state !== "on";
     torch.setAttribute("aria-pressed", "false");
-    fill(controls, state === "on" ? camera.hasTorch() && torch : [quiet(t(`camera.${state}`)), button(t("camera.retry"), () => camera.start())]);
+    fill(
+      controls,
+      state === "on"
+        ? camera.hasTorch() && torch
+        : [quiet(t(`camera.${state}`)), button(t("camera.retry"), () => camera.start())],
+    );
   }
   const camera = watchCamera(video, { onCode, onState });
   signal.addEventListener("abort", () => camera.stop());

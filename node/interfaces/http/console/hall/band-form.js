@@ -16,16 +16,32 @@ const BANDS_MAX = 80;
 
 /** @param {import("./state.js").State} state @param {import("./fields.js").Fields} fields */
 export function bandList(state, fields) {
-  return h("div", { class: "hall-list" }, state.drawing.bands.map(({ id }, at) => {
-    const [swatch, band] = [h("i"), () => state.drawing.bands[at]];
-    const label = [swatch, h("span", {}, fields.live(() => band().name)), h("small", {}, fields.live(() => number(totals(state.drawing.items).bands.get(id) ?? 0)))];
-    const choose = button(label, () => state.set({ tool: "paint", band: id }), "ghost");
-    fields.watch(() => {
-      swatch.style.background = band().color;
-      choose.ariaPressed = String(state.tool === "paint" && state.band === id);
-    });
-    return choose;
-  }));
+  return h(
+    "div",
+    { class: "hall-list" },
+    state.drawing.bands.map(({ id }, at) => {
+      const [swatch, band] = [h("i"), () => state.drawing.bands[at]];
+      const label = [
+        swatch,
+        h(
+          "span",
+          {},
+          fields.live(() => band().name),
+        ),
+        h(
+          "small",
+          {},
+          fields.live(() => number(totals(state.drawing.items).bands.get(id) ?? 0)),
+        ),
+      ];
+      const choose = button(label, () => state.set({ tool: "paint", band: id }), "ghost");
+      fields.watch(() => {
+        swatch.style.background = band().color;
+        choose.ariaPressed = String(state.tool === "paint" && state.band === id);
+      });
+      return choose;
+    }),
+  );
 }
 
 /** @param {import("./state.js").State} state @param {import("./fields.js").Fields} fields */
@@ -38,24 +54,64 @@ export function bandForm(state, fields) {
   const change = (changes, gesture) => save(bands().with(at(), { ...bands()[at()], ...changes }), gesture);
   /** @param {string} name @param {unknown} gesture */
   function rename(name, gesture) {
-    if (bands().some((other) => other.id !== state.band && folded(other.name) === folded(name))) return t("hall.error.band");
+    if (bands().some((other) => other.id !== state.band && folded(other.name) === folded(name)))
+      return t("hall.error.band");
     return Object.keys(readCategory(name).mark).length ? t("hall.error.reserved") : change({ name }, gesture);
   }
   function add() {
-    const [id, name] = [nextId(bands()), unusedName(t("hall.band.new", { number: bands().length + 1 }), bands().map((band) => band.name))];
-    save([...bands(), { id, name, color: COLOURS.find((colour) => bands().every(({ color }) => color !== colour)) ?? COLOURS[id % COLOURS.length] }]);
+    const [id, name] = [
+      nextId(bands()),
+      unusedName(
+        t("hall.band.new", { number: bands().length + 1 }),
+        bands().map((band) => band.name),
+      ),
+    ];
+    save([
+      ...bands(),
+      {
+        id,
+        name,
+        color: COLOURS.find((colour) => bands().every(({ color }) => color !== colour)) ?? COLOURS[id % COLOURS.length],
+      },
+    ]);
     state.set({ band: id });
   }
   /** @param {HTMLButtonElement} element @param {() => unknown} isPossible */
   const when = (element, isPossible) => (fields.watch(() => (element.disabled = !isPossible())), element);
   /** @param {string} way @param {number} step */
   const move = (way, step) =>
-    when(iconButton(way, t(`hall.band.${way}`), () => save(bands().toSpliced(at(), 1).toSpliced(at() + step, 0, bands()[at()]))), () => bands()[at() + step]);
-  return group(t("hall.bands"), bandList(state, fields),
-    h("div", { class: "hall-band" },
+    when(
+      iconButton(way, t(`hall.band.${way}`), () =>
+        save(
+          bands()
+            .toSpliced(at(), 1)
+            .toSpliced(at() + step, 0, bands()[at()]),
+        ),
+      ),
+      () => bands()[at() + step],
+    );
+  return group(
+    t("hall.bands"),
+    bandList(state, fields),
+    h(
+      "div",
+      { class: "hall-band" },
       fields.text(t("hall.band.name"), { get: () => bands()[at()].name, set: rename }, { required: true }),
-      fields.text(t("hall.colour"), { get: () => bands()[at()].color, set: (color, gesture) => change({ color }, gesture) }, { type: "color" })),
-    bar(when(button([icon("plus"), t("hall.band.add")], add, "small"), () => bands().length < BANDS_MAX), move("up", -1), move("down", 1),
-      when(iconButton("trash", t("hall.band.delete"), () => state.edit(removeBand(state.drawing, state.band))), () => bands().length > 1)),
-    h("small", {}, t("hall.bands.hint")));
+      fields.text(
+        t("hall.colour"),
+        { get: () => bands()[at()].color, set: (color, gesture) => change({ color }, gesture) },
+        { type: "color" },
+      ),
+    ),
+    bar(
+      when(button([icon("plus"), t("hall.band.add")], add, "small"), () => bands().length < BANDS_MAX),
+      move("up", -1),
+      move("down", 1),
+      when(
+        iconButton("trash", t("hall.band.delete"), () => state.edit(removeBand(state.drawing, state.band))),
+        () => bands().length > 1,
+      ),
+    ),
+    h("small", {}, t("hall.bands.hint")),
+  );
 }

@@ -14,7 +14,10 @@ export class Drafts {
   }
 
   all() {
-    return Object.keys(localStorage).filter((key) => key.startsWith(this.prefix)).sort().flatMap((key) => this.get(key.slice(this.prefix.length)) ?? []);
+    return Object.keys(localStorage)
+      .filter((key) => key.startsWith(this.prefix))
+      .sort()
+      .flatMap((key) => this.get(key.slice(this.prefix.length)) ?? []);
   }
 
   /** Returns false if the browser has no room for it. @param {Draft} draft */

@@ -79,18 +79,46 @@ const LETTERED = { lettering: "letters", firstRow: 1, fromBack: false, rowNames:
 
 /** @param {Partial<Rows>} given @returns {Rows} */
 export const newRows = (given) => ({
-  kind: "rows", ...SEATING, ...LETTERED, rows: 5, seats: 12, growLeft: 0, growRight: 0, curve: 0,
-  seatGap: PITCH, rowGap: 30, stagger: false, aisles: [], crossAisles: [], ...given,
+  kind: "rows",
+  ...SEATING,
+  ...LETTERED,
+  rows: 5,
+  seats: 12,
+  growLeft: 0,
+  growRight: 0,
+  curve: 0,
+  seatGap: PITCH,
+  rowGap: 30,
+  stagger: false,
+  aisles: [],
+  crossAisles: [],
+  ...given,
 });
 
 /** @param {Partial<Imported>} given @returns {Imported} */
-export const newImported = (given) => ({ kind: "imported", ...SEATING, ...LETTERED, numbering: "", lettering: "", lines: [], ...given });
+export const newImported = (given) => ({
+  kind: "imported",
+  ...SEATING,
+  ...LETTERED,
+  numbering: "",
+  lettering: "",
+  lines: [],
+  ...given,
+});
 
 /** @param {Partial<Table>} given @returns {Table} */
 export const newTable = (given) => ({ kind: "table", ...SEATING, label: "1", shape: "round", seats: 8, ...given });
 
 /** @param {Area["kind"]} kind @param {Partial<Area>} given @returns {Area} */
-export const newArea = (kind, given) => ({ kind, ...PLACED, label: "", shape: "rectangle", width: 300, height: 100, ...given });
+export const newArea = (kind, given) => ({
+  kind,
+  ...PLACED,
+  label: "",
+  shape: "rectangle",
+  width: 300,
+  height: 100,
+  ...given,
+});
 
 /** @param {Item} item @returns {item is Block} */
 export const isBlock = (item) => "marks" in item;
@@ -102,7 +130,9 @@ export const nextId = (list) => list.reduce((most, { id }) => Math.max(most, id)
 export const folded = (name) => name.replace(/\s/g, "").toLowerCase();
 
 /** Returns the names of all sections, including standing areas. @param {Item[]} items */
-export const sectionNames = (items) => [...new Set(items.flatMap((item) => (isBlock(item) ? item.section : item.kind === "standing" ? item.label : [])))];
+export const sectionNames = (items) => [
+  ...new Set(items.flatMap((item) => (isBlock(item) ? item.section : item.kind === "standing" ? item.label : []))),
+];
 
 /** Computes a value once for each version of an item or drawing.
  * @template {object} K @template V @param {(key: K) => V} compute @returns {((key: K) => V) & {forget: (key: K) => void}} */

@@ -25,16 +25,36 @@ import { View } from "./view.js";
 
 const REVIEW_DELAY_MS = 400;
 const KEYS = {
-  tools: "1 … 7", next: "Page Up, Page Down", arrows: "← ↑ → ↓", apply: "Enter", nudge: "Alt + ← ↑ → ↓", turn: "R, Shift + R", all: "Ctrl + A",
-  duplicate: "Ctrl + D", delete: "Delete", undo: "Ctrl + Z, Ctrl + Y", save: "Ctrl + S", zoom: "+ − 0", escape: "Esc",
+  tools: "1 … 7",
+  next: "Page Up, Page Down",
+  arrows: "← ↑ → ↓",
+  apply: "Enter",
+  nudge: "Alt + ← ↑ → ↓",
+  turn: "R, Shift + R",
+  all: "Ctrl + A",
+  duplicate: "Ctrl + D",
+  delete: "Delete",
+  undo: "Ctrl + Z, Ctrl + Y",
+  save: "Ctrl + S",
+  zoom: "+ − 0",
+  escape: "Esc",
 };
 
 const showKeys = () =>
-  tell(t("hall.keys"), table(t("hall.keys"), [t("keys.key"), t("keys.does")], Object.entries(KEYS).map(([name, keys]) => [h("kbd", {}, keys), t(`hall.keys.${name}`)])));
+  tell(
+    t("hall.keys"),
+    table(
+      t("hall.keys"),
+      [t("keys.key"), t("keys.does")],
+      Object.entries(KEYS).map(([name, keys]) => [h("kbd", {}, keys), t(`hall.keys.${name}`)]),
+    ),
+  );
 
 /** Downloads the drawing as it is now, without the two fields that pretix does not know. @param {Drawing} drawing */
 function exportPlan(drawing) {
-  const text = JSON.stringify(toPlan(drawing), (name, value) => (name === "aisle_after" || name === "stage" ? undefined : value));
+  const text = JSON.stringify(toPlan(drawing), (name, value) =>
+    name === "aisle_after" || name === "stage" ? undefined : value,
+  );
   saveFile(`${drawing.name}.json`, new Blob([text], { type: "application/json" }));
 }
 
@@ -48,13 +68,21 @@ function findings(view, close) {
       state.set({ tool: "seats", items: [], seats: finding.seats, cursor: finding.seats[0] });
       view.fit(boxOf(finding.seats, 100));
     }
-    return callout("warn", h("p", {}, findingText(state.drawing, finding)), finding.kind !== "stage" && bar(button(t("hall.finding.show"), show, "small")));
+    return callout(
+      "warn",
+      h("p", {}, findingText(state.drawing, finding)),
+      finding.kind !== "stage" && bar(button(t("hall.finding.show"), show, "small")),
+    );
   });
 }
 
 /** @param {View} view */
 function reviewButton(view) {
-  const element = button("", () => dialog(t("hall.findings"), (close) => [findings(view, close), bar(button(t("close"), close))]), "small hall-findings");
+  const element = button(
+    "",
+    () => dialog(t("hall.findings"), (close) => [findings(view, close), bar(button(t("close"), close))]),
+    "small hall-findings",
+  );
   let [timer, reviewed] = [0, view.state.drawing.items];
   function update() {
     const count = review(view.state.drawing).length;
@@ -74,44 +102,98 @@ function reviewButton(view) {
 function saveButton(view, saving, then) {
   const next = then?.startsWith("#/") ? then.split("?") : undefined;
   function proceed() {
-    if (next && !saving.page.signal.aborted) location.hash = withQuery(next[0], { ...Object.fromEntries(new URLSearchParams(next[1])), hall: saving.hall.id });
+    if (next && !saving.page.signal.aborted)
+      location.hash = withQuery(next[0], { ...Object.fromEntries(new URLSearchParams(next[1])), hall: saving.hall.id });
   }
   function resolveConflict() {
     const name = t("hall.copy", { name: view.state.drawing.name.slice(0, NAME_MAX) });
-    dialog(t("hall.conflict"), (close) => [quiet(t("hall.conflict.hint")), bar(
-      action(t("hall.conflict.copy"), (key) => saving.saveCopy(name, key).then(close).then(proceed), "primary"),
-      action(t("hall.conflict.overwrite"), () => saving.overwrite().then(close).then(proceed)),
-      button(t("cancel"), close))]);
+    dialog(t("hall.conflict"), (close) => [
+      quiet(t("hall.conflict.hint")),
+      bar(
+        action(t("hall.conflict.copy"), (key) => saving.saveCopy(name, key).then(close).then(proceed), "primary"),
+        action(t("hall.conflict.overwrite"), () => saving.overwrite().then(close).then(proceed)),
+        button(t("cancel"), close),
+      ),
+    ]);
   }
-  const save = () => saving.save().then(proceed, (error) => (error.reason === "HALL_CHANGED" ? resolveConflict() : Promise.reject(error)));
-  return action(t(next ? "hall.save.continue" : "hall.save"), async () => {
-    const invalid = document.querySelector(".hall-editor [aria-invalid]");
-    if (invalid instanceof HTMLElement) return invalid.focus();
-    if (saving.isSaved) return proceed();
-    if (!review(view.state.drawing).length) return save();
-    dialog(t("hall.findings"), (close) =>
-      [findings(view, close), bar(button(t("hall.save.back"), close, "primary"), action(t("hall.save.anyway"), () => save().then(close)))]);
-  }, "primary");
+  const save = () =>
+    saving
+      .save()
+      .then(proceed, (error) => (error.reason === "HALL_CHANGED" ? resolveConflict() : Promise.reject(error)));
+  return action(
+    t(next ? "hall.save.continue" : "hall.save"),
+    async () => {
+      const invalid = document.querySelector(".hall-editor [aria-invalid]");
+      if (invalid instanceof HTMLElement) return invalid.focus();
+      if (saving.isSaved) return proceed();
+      if (!review(view.state.drawing).length) return save();
+      dialog(t("hall.findings"), (close) => [
+        findings(view, close),
+        bar(
+          button(t("hall.save.back"), close, "primary"),
+          action(t("hall.save.anyway"), () => save().then(close)),
+        ),
+      ]);
+    },
+    "primary",
+  );
 }
 
 /** Returns the canvas with its controls, and the line that describes what is pointed at. @param {View} view @param {Fields} fields */
 function drawingArea(view, fields) {
   const { state } = view;
-  const [pointed, spoken] = [h("span", { class: "hall-pointed", "aria-hidden": "true" }), h("span", { class: "unseen", role: "status" })];
+  const [pointed, spoken] = [
+    h("span", { class: "hall-pointed", "aria-hidden": "true" }),
+    h("span", { class: "unseen", role: "status" }),
+  ];
   function current() {
-    const { items, items: [item], cursor, tool } = state;
+    const {
+      items,
+      items: [item],
+      cursor,
+      tool,
+    } = state;
     if (items.length > 1) return t("hall.items", { count: items.length });
     if (item) return `${itemName(item)} · X ${Math.round(item.x)} · Y ${Math.round(item.y)} · ${item.angle}°`;
     return cursor && tool !== "select" ? seatDetails(state, cursor) : "";
   }
-  spoken.append(h("span", {}, fields.live(() => t(`hall.tool.${state.tool}`))), " ", h("span", {}, fields.live(current)));
+  spoken.append(
+    h(
+      "span",
+      {},
+      fields.live(() => t(`hall.tool.${state.tool}`)),
+    ),
+    " ",
+    h("span", {}, fields.live(current)),
+  );
   fields.watch(() => (pointed.textContent = current()));
   followPointer(view, (seat) => (pointed.textContent = seat ? seatDetails(state, seat) : current()));
   followKeyboard(view);
   return [
-    h("div", { class: "hall-canvas" }, view.canvas, reviewButton(view), h("div", { class: "hall-zoom" },
-      iconButton("plus", t("map.in"), () => view.zoom(1.4)), iconButton("minus", t("map.out"), () => view.zoom(1 / 1.4)), iconButton("fit", t("map.fit"), () => view.fit()))),
-    h("p", { class: "hall-status" }, h("b", {}, fields.live(() => capacity(totals(state.drawing.items)))), pointed, spoken),
+    h(
+      "div",
+      { class: "hall-canvas" },
+      view.canvas,
+      reviewButton(view),
+      h(
+        "div",
+        { class: "hall-zoom" },
+        iconButton("plus", t("map.in"), () => view.zoom(1.4)),
+        iconButton("minus", t("map.out"), () => view.zoom(1 / 1.4)),
+        iconButton("fit", t("map.fit"), () => view.fit()),
+      ),
+    ),
+    h(
+      "p",
+      { class: "hall-status" },
+      h(
+        "b",
+        {},
+        fields.live(() => capacity(totals(state.drawing.items))),
+      ),
+      pointed,
+      spoken,
+    ),
   ];
 }
 
@@ -122,45 +204,96 @@ function restoredNotice(page, saving) {
     if (saving.base) await page.reload();
     else location.hash = "#/halls";
   }
-  const confirm = () => ask(t("hall.discard"), quiet(t("hall.discard.hint")), discard, submit(t("hall.discard"), "danger"));
-  return callout("info", h("div", { class: "bar spread" }, t("hall.restored"), button(t("hall.discard"), confirm, "small")));
+  const confirm = () =>
+    ask(t("hall.discard"), quiet(t("hall.discard.hint")), discard, submit(t("hall.discard"), "danger"));
+  return callout(
+    "info",
+    h("div", { class: "bar spread" }, t("hall.restored"), button(t("hall.discard"), confirm, "small")),
+  );
 }
 
 /** @param {Page} page @param {Draft} hall @param {{base?: Drawing, isRestored?: boolean}} origin See `Saving` for `base`. */
 export function editor(page, hall, { base, isRestored }) {
   const [state, fields] = [new State(hall.drawing), new Fields()];
   const saving = new Saving(page, state, hall, base);
-  const view = new View(h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }), state, page.signal);
-  const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((way) => iconButton(way, t(`hall.${way}`), () => state[way]()));
-  const [save, use, notice] = [saveButton(view, saving), link(t("hall.use"), "#/new", "button"), h("div", {}, isRestored && restoredNotice(page, saving))];
-  const organiser = input(t("event.organiser"), "organiser", { maxlength: 200, value: hall.organiser, oninput: (/** @type {any} */ event) => (saving.hall.organiser = event.target.value.trim()) });
-  const status = h("span", { role: "status" }, fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved")));
+  const view = new View(
+    h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }),
+    state,
+    page.signal,
+  );
+  const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((way) =>
+    iconButton(way, t(`hall.${way}`), () => state[way]()),
+  );
+  const [save, use, notice] = [
+    saveButton(view, saving),
+    link(t("hall.use"), "#/new", "button"),
+    h("div", {}, isRestored && restoredNotice(page, saving)),
+  ];
+  const organiser = input(t("event.organiser"), "organiser", {
+    maxlength: 200,
+    value: hall.organiser,
+    oninput: (/** @type {any} */ event) => (saving.hall.organiser = event.target.value.trim()),
+  });
+  const status = h(
+    "span",
+    { role: "status" },
+    fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved")),
+  );
   fields.watch(() => {
     status.className = `badge ${saving.isSaved ? "good" : "warn"}`;
     undo.ariaDisabled = String(!state.past.length);
     redo.ariaDisabled = String(!state.future.length);
     organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
     const { seats, standing } = totals(state.drawing.items);
-    Object.assign(use, { href: `#/new?hall=${saving.hall.id}`, hidden: !saving.isSaved || !(seats + standing) || Boolean(page.params.then) });
+    Object.assign(use, {
+      href: `#/new?hall=${saving.hall.id}`,
+      hidden: !saving.isSaved || !(seats + standing) || Boolean(page.params.then),
+    });
     if (saving.isSaved) fill(notice);
   });
   state.addEventListener("change", () => fields.refresh());
   state.addEventListener("full", () => notify(t("hall.error.full", { count: SEATS_MAX })));
-  addEventListener("keydown", (event) => {
-    const command = { s: save, y: redo, z: event.shiftKey ? redo : undo }[event.key?.toLowerCase()];
-    if (!command || !(event.ctrlKey || event.metaKey) || event.altKey || document.querySelector("dialog[open]")) return;
-    event.preventDefault();
-    command.click();
-  }, { signal: page.signal });
+  addEventListener(
+    "keydown",
+    (event) => {
+      const command = { s: save, y: redo, z: event.shiftKey ? redo : undo }[event.key?.toLowerCase()];
+      if (!command || !(event.ctrlKey || event.metaKey) || event.altKey || document.querySelector("dialog[open]"))
+        return;
+      event.preventDefault();
+      command.click();
+    },
+    { signal: page.signal },
+  );
   page.heading({
     title: fields.live(() => state.drawing.name),
     back: [t("page.halls"), "#/halls"],
     badges: status,
-    actions: [use, button([icon("download"), t("hall.export")], () => exportPlan(state.drawing)), page.params.then ? saveButton(view, saving, page.params.then) : save],
+    actions: [
+      use,
+      button([icon("download"), t("hall.export")], () => exportPlan(state.drawing)),
+      page.params.then ? saveButton(view, saving, page.params.then) : save,
+    ],
   });
-  const name = fields.text(t("hall.name"), { get: () => state.drawing.name, set: (text, gesture) => state.edit({ ...state.drawing, name: text }, gesture) }, { required: true });
+  const name = fields.text(
+    t("hall.name"),
+    { get: () => state.drawing.name, set: (text, gesture) => state.edit({ ...state.drawing, name: text }, gesture) },
+    { required: true },
+  );
   const about = h("div", { class: "hall-about" }, name, organiser);
-  return [notice, h("div", { class: "workspace hall-editor" },
-    h("div", { class: "hall-top" }, addButtons(view), h("div", { class: "hall-history" }, undo, redo, iconButton("keyboard", t("hall.keys"), showKeys))),
-    toolButtons(view, fields), drawingArea(view, fields), h("div", { class: "hall-side" }, about, inspector(view)))];
+  return [
+    notice,
+    h(
+      "div",
+      { class: "workspace hall-editor" },
+      h(
+        "div",
+        { class: "hall-top" },
+        addButtons(view),
+        h("div", { class: "hall-history" }, undo, redo, iconButton("keyboard", t("hall.keys"), showKeys)),
+      ),
+      toolButtons(view, fields),
+      drawingArea(view, fields),
+      h("div", { class: "hall-side" }, about, inspector(view)),
+    ),
+  ];
 }

@@ -62,15 +62,24 @@ export class Fields {
   /** @param {string} label @param {Binding<string>} binding @param {Record<string, unknown>} attributes @param {string} [hint] */
   text(label, { get, set }, attributes = {}, hint) {
     const control = h("input", { maxlength: NAME_MAX, autocomplete: "off", ...attributes });
-    return this.#field(label, control, { get, set: (text, gesture) => (attributes.required && !text ? t("hall.error.empty") : set(text, gesture)) }, hint);
+    return this.#field(
+      label,
+      control,
+      { get, set: (text, gesture) => (attributes.required && !text ? t("hall.error.empty") : set(text, gesture)) },
+      hint,
+    );
   }
 
   /** @param {string} label @param {Binding<number>} binding @param {number} min @param {number} max @param {number | "any"} step */
   number(label, { get, set }, min, max, step = 1, type = "number") {
     const control = h("input", { type, min, max, step, required: type === "number" });
-    const error = () => (control.validity.stepMismatch ? t("hall.error.step", { step: String(step) }) : t("hall.error.range", { min, max }));
+    const error = () =>
+      control.validity.stepMismatch
+        ? t("hall.error.step", { step: String(step) })
+        : t("hall.error.range", { min, max });
     return this.#field(label, control, {
-      get: () => String(Math.round(get() * 100) / 100), set: (text, gesture) => (control.validity.valid ? set(Number(text), gesture) : error()),
+      get: () => String(Math.round(get() * 100) / 100),
+      set: (text, gesture) => (control.validity.valid ? set(Number(text), gesture) : error()),
     });
   }
 

@@ -12,15 +12,32 @@ import { boxOf, centreOf, distance, normalAngle, placing, rounded } from "./geom
 
 /** @type {Map<string, Mark>} */
 const ATTRIBUTES = new Map([
-  ["wheelchair", { type: "wheelchair" }], ["companion", { type: "companion" }], ["restricted view", { restricted: true }], ["blocked", { blocked: true }],
+  ["wheelchair", { type: "wheelchair" }],
+  ["companion", { type: "companion" }],
+  ["restricted view", { restricted: true }],
+  ["blocked", { blocked: true }],
 ]);
-const KEPT = ["uuid", "zone_id", "seat_guid", "row_label", "seat_label", "row_number_position", "start_direction", "radius", "border_color"];
+const KEPT = [
+  "uuid",
+  "zone_id",
+  "seat_guid",
+  "row_label",
+  "seat_label",
+  "row_number_position",
+  "start_direction",
+  "radius",
+  "border_color",
+];
 
 /** Splits a category such as `Stalls [wheelchair]`. @param {string} category @returns {{name: string, mark: Mark}} */
 export function readCategory(category) {
   const [, name = "", list = ""] = /^(?:(.*) )?\[([^[]*)\]$/s.exec(category) ?? [];
   // In this order, a wheelchair place wins over a companion seat.
-  const marks = list.split(",").map((word) => word.trim().toLowerCase()).sort().map((word) => ATTRIBUTES.get(word));
+  const marks = list
+    .split(",")
+    .map((word) => word.trim().toLowerCase())
+    .sort()
+    .map((word) => ATTRIBUTES.get(word));
   if (marks.every(Boolean)) return { name, mark: Object.assign({}, ...marks) };
   return { name: category, mark: /^(blocked|not available)$/i.test(category) ? { blocked: true } : {} };
 }
@@ -30,11 +47,18 @@ const validColour = (color) => /^#[0-9a-f]{6}$/i.exec(color ?? "")?.[0].toLowerC
 
 /** @param {Record<string, any>} object @param {number} scale @returns {Kept} */
 const keptOf = (object, scale) =>
-  Object.fromEntries(KEPT.filter((name) => object[name] != null).map((name) => [name, name === "radius" ? rounded(object.radius * scale) : object[name]]));
+  Object.fromEntries(
+    KEPT.filter((name) => object[name] != null).map((name) => [
+      name,
+      name === "radius" ? rounded(object.radius * scale) : object[name],
+    ]),
+  );
 
 /** Plans come in any unit. Returns the factor that puts their seats at the editor's usual distance. @param {Plan} plan */
 function scaleOf({ zones }) {
-  const gaps = zones.flatMap(({ rows }) => rows.flatMap(({ seats }) => seats.slice(1).map((seat, at) => distance(seat.position, seats[at].position))));
+  const gaps = zones.flatMap(({ rows }) =>
+    rows.flatMap(({ seats }) => seats.slice(1).map((seat, at) => distance(seat.position, seats[at].position))),
+  );
   const sorted = Float64Array.from(gaps.filter(Boolean)).sort();
   const pitch = sorted[(sorted.length - 1) >> 1] ?? PITCH;
   return pitch >= PITCH * 0.88 && pitch <= PITCH * 1.4 ? 1 : PITCH / pitch;
@@ -44,18 +68,31 @@ function scaleOf({ zones }) {
 function readBlock(zone, scale, meaning) {
   const rows = zone.rows.filter(({ seats }) => seats.length);
   if (!rows.length) return [];
-  const points = rows.map((row) => row.seats.map(({ position: { x, y } }) =>
-    ({ x: (zone.position.x + row.position.x + x) * scale, y: (zone.position.y + row.position.y + y) * scale })));
+  const points = rows.map((row) =>
+    row.seats.map(({ position: { x, y } }) => ({
+      x: (zone.position.x + row.position.x + x) * scale,
+      y: (zone.position.y + row.position.y + y) * scale,
+    })),
+  );
   const centre = centreOf(boxOf(points.flat()));
   const [x, y, { band }] = [Math.round(centre.x), Math.round(centre.y), meaning(rows[0].seats[0].category)];
   /** @type {Block["marks"]} */
   const marks = {};
   const lines = rows.map((line, row) => ({
-    label: line.row_number, kept: keptOf(line, scale),
+    label: line.row_number,
+    kept: keptOf(line, scale),
     seats: line.seats.map((seat, column) => {
-      const mark = { ...meaning(seat.category), ...(seat.aisle_after && column < line.seats.length - 1 && { aisle: true }) };
+      const mark = {
+        ...meaning(seat.category),
+        ...(seat.aisle_after && column < line.seats.length - 1 && { aisle: true }),
+      };
       if (mark.band !== band || Object.keys(mark).length > 1) (marks[row] ??= {})[column] = mark;
-      return { x: rounded(points[row][column].x - x), y: rounded(points[row][column].y - y), number: seat.seat_number, kept: keptOf(seat, scale) };
+      return {
+        x: rounded(points[row][column].x - x),
+        y: rounded(points[row][column].y - y),
+        number: seat.seat_number,
+        kept: keptOf(seat, scale),
+      };
     }),
   }));
   return [newImported({ section: zone.name, x, y, band, lines, marks, kept: keptOf(zone, scale) })];
@@ -65,20 +102,40 @@ function readBlock(zone, scale, meaning) {
 function readArea(zone, area, scale, meaning) {
   const { rectangle, circle, polygon, text, rotation: angle = 0 } = area;
   const radius = area.ellipse?.radius ?? (circle && { x: circle.radius, y: circle.radius });
-  const extent = (rectangle && [{ x: 0, y: 0 }, { x: rectangle.width, y: rectangle.height }]) ?? (radius && [radius, { x: -radius.x, y: -radius.y }]) ?? polygon?.points;
+  const extent =
+    (rectangle && [
+      { x: 0, y: 0 },
+      { x: rectangle.width, y: rectangle.height },
+    ]) ??
+    (radius && [radius, { x: -radius.x, y: -radius.y }]) ??
+    polygon?.points;
   const box = boxOf(extent ?? (text ? [text.position] : []));
   const [centre, width, height] = [centreOf(box), box.right - box.left || 1 / scale, box.bottom - box.top || 1 / scale];
-  const { x, y } = placing({ x: zone.position.x + area.position.x, y: zone.position.y + area.position.y, angle })(centre);
+  const { x, y } = placing({ x: zone.position.x + area.position.x, y: zone.position.y + area.position.y, angle })(
+    centre,
+  );
   const standing = /^(?:(.*) )?\[standing \s*(\d+)\s*(?:: (.*))?\]$/s.exec(text?.text ?? "");
   const kind = standing ? "standing" : area.stage ? "stage" : extent ? "shape" : "text";
   return newArea(kind, {
-    x: rounded(x * scale), y: rounded(y * scale), angle: normalAngle(angle), color: validColour(area.color), kept: keptOf(area, scale),
-    width: extent ? rounded(width * scale) : 100, height: extent ? rounded(height * scale) : 30,
+    x: rounded(x * scale),
+    y: rounded(y * scale),
+    angle: normalAngle(angle),
+    color: validColour(area.color),
+    kept: keptOf(area, scale),
+    width: extent ? rounded(width * scale) : 100,
+    height: extent ? rounded(height * scale) : 30,
     shape: polygon ? "polygon" : radius ? "ellipse" : "rectangle",
     corners: polygon?.points.map((point) => ({ x: (point.x - centre.x) / width, y: (point.y - centre.y) / height })),
     label: text?.text || (area.stage ? zone.name : ""),
-    ...(kind === "shape" && text?.text && { labelAt: { x: rounded((text.position.x - centre.x) * scale), y: rounded((text.position.y - centre.y) * scale) } }),
-    ...(standing && { label: standing[1] || zone.name, capacity: Number(standing[2]), band: meaning(standing[3]).band }),
+    ...(kind === "shape" &&
+      text?.text && {
+        labelAt: { x: rounded((text.position.x - centre.x) * scale), y: rounded((text.position.y - centre.y) * scale) },
+      }),
+    ...(standing && {
+      label: standing[1] || zone.name,
+      capacity: Number(standing[2]),
+      band: meaning(standing[3]).band,
+    }),
   });
 }
 
@@ -94,8 +151,9 @@ export function fromPlan(plan, unnamed) {
     if (known) return known;
     const read = readCategory(category);
     const name = read.name.trim() || unnamed;
-    const band = bands.find((other) => other.name === name)?.id
-      ?? bands.push({ id: bands.length + 1, name, color: validColour(color) ?? COLOURS[bands.length % COLOURS.length] });
+    const band =
+      bands.find((other) => other.name === name)?.id ??
+      bands.push({ id: bands.length + 1, name, color: validColour(color) ?? COLOURS[bands.length % COLOURS.length] });
     const mark = { ...read.mark, band };
     meanings.set(category, mark);
     return mark;
@@ -105,5 +163,10 @@ export function fromPlan(plan, unnamed) {
   const blocks = plan.zones.flatMap((zone) => readBlock(zone, scale, meaning));
   const areas = plan.zones.flatMap((zone) => zone.areas.map((area) => readArea(zone, area, scale, meaning)));
   if (!bands.length) meaning();
-  return { format: FORMAT, name: plan.name, bands, items: [...blocks, ...areas].map((item, at) => ({ ...item, id: at + 1 })) };
+  return {
+    format: FORMAT,
+    name: plan.name,
+    bands,
+    items: [...blocks, ...areas].map((item, at) => ({ ...item, id: at + 1 })),
+  };
 }

@@ -4,8 +4,16 @@
 /** @typedef {{left: number, top: number, right: number, bottom: number}} Box */
 
 export const DEGREE = Math.PI / 180;
-export const SQUARE = [{ x: -0.5, y: -0.5 }, { x: 0.5, y: -0.5 }, { x: 0.5, y: 0.5 }, { x: -0.5, y: 0.5 }];
-const CIRCLE = Array.from({ length: 48 }, (_, at) => ({ x: Math.cos(at * 7.5 * DEGREE) / 2, y: Math.sin(at * 7.5 * DEGREE) / 2 }));
+export const SQUARE = [
+  { x: -0.5, y: -0.5 },
+  { x: 0.5, y: -0.5 },
+  { x: 0.5, y: 0.5 },
+  { x: -0.5, y: 0.5 },
+];
+const CIRCLE = Array.from({ length: 48 }, (_, at) => ({
+  x: Math.cos(at * 7.5 * DEGREE) / 2,
+  y: Math.sin(at * 7.5 * DEGREE) / 2,
+}));
 
 /** @param {number} value @param {number} min @param {number} max */
 export const clamp = (value, min, max) => Math.max(min, Math.min(max, value));
@@ -26,7 +34,8 @@ export function placing(item) {
 }
 
 /** Converts a point of the hall to an item's own coordinates. @param {Omit<Placed, "id">} item @param {Point} point */
-export const toLocal = (item, { x, y }) => placing({ x: 0, y: 0, angle: -item.angle })({ x: x - item.x, y: y - item.y });
+export const toLocal = (item, { x, y }) =>
+  placing({ x: 0, y: 0, angle: -item.angle })({ x: x - item.x, y: y - item.y });
 
 /** Returns the angle at which something faces a target. @param {Point} from @param {Point} target */
 export const facing = (from, target) => Math.atan2(target.x - from.x, from.y - target.y) / DEGREE;
@@ -44,7 +53,12 @@ export function boxOf(points, margin = 0) {
 }
 
 /** @param {Box} box */
-export const cornersOf = ({ left, top, right, bottom }) => [{ x: left, y: top }, { x: right, y: top }, { x: right, y: bottom }, { x: left, y: bottom }];
+export const cornersOf = ({ left, top, right, bottom }) => [
+  { x: left, y: top },
+  { x: right, y: top },
+  { x: right, y: bottom },
+  { x: left, y: bottom },
+];
 
 /** @param {Box} box */
 export const centreOf = (box) => ({ x: (box.left + box.right) / 2, y: (box.top + box.bottom) / 2 });
@@ -73,5 +87,8 @@ export function distanceToLine(point, from, to) {
 
 /** Returns a figure's corners around its centre. @param {Pick<Area, "shape" | "width" | "height" | "corners">} figure */
 export function outlineOf({ shape, width, height, corners = SQUARE }) {
-  return (shape === "polygon" ? corners : shape === "ellipse" ? CIRCLE : SQUARE).map(({ x, y }) => ({ x: x * width, y: y * height }));
+  return (shape === "polygon" ? corners : shape === "ellipse" ? CIRCLE : SQUARE).map(({ x, y }) => ({
+    x: x * width,
+    y: y * height,
+  }));
 }

@@ -17,13 +17,22 @@ function rowHandles(block, margin) {
   /** @param {Point} to */
   function resize(to) {
     const seats = clamp(block.seats + Math.round((to.x - right) / block.seatGap), 1, ROW_SEATS_MAX);
-    const next = { ...withRowLength(block, seats), rows: clamp(block.rows + Math.round((to.y - bottom) / block.rowGap), 1, ROWS_MAX) };
+    const next = {
+      ...withRowLength(block, seats),
+      rows: clamp(block.rows + Math.round((to.y - bottom) / block.rowGap), 1, ROWS_MAX),
+    };
     // The left edge stays where it is.
     return { ...next, ...placing(block)({ x: (frontLength(next) - frontLength(block)) / 2, y: 0 }) };
   }
   // The ends of a shallow arc rise by an eighth of its length times its angle.
-  const bend = (/** @type {Point} */ to) => ({ ...block, curve: clamp(Math.round(block.curve + (8 * (top - to.y)) / frontLength(block) / DEGREE), 0, CURVE_MAX) });
-  return [{ kind: "size", at: { x: right, y: bottom }, drag: resize }, { kind: "curve", at: { x: right + margin / 2, y: top }, drag: bend }];
+  const bend = (/** @type {Point} */ to) => ({
+    ...block,
+    curve: clamp(Math.round(block.curve + (8 * (top - to.y)) / frontLength(block) / DEGREE), 0, CURVE_MAX),
+  });
+  return [
+    { kind: "size", at: { x: right, y: bottom }, drag: resize },
+    { kind: "curve", at: { x: right + margin / 2, y: top }, drag: bend },
+  ];
 }
 
 /** @param {Area} area @returns {Handle[]} */
@@ -32,18 +41,33 @@ function areaHandles(area) {
   if (area.kind === "text") return [];
   if (area.shape === "polygon") {
     /** @param {number} at @param {number} replaced @returns {Handle["drag"]} */
-    const put = (at, replaced) => (to) => ({ ...area, corners: corners.toSpliced(at, replaced, { x: to.x / width, y: to.y / height }) });
+    const put = (at, replaced) => (to) => ({
+      ...area,
+      corners: corners.toSpliced(at, replaced, { x: to.x / width, y: to.y / height }),
+    });
     return outlineOf(area).flatMap((point, at, all) => {
       const next = all[(at + 1) % all.length];
-      return [{ kind: "corner", at: point, drag: put(at, 1) }, { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: put(at + 1, 0) }];
+      return [
+        { kind: "corner", at: point, drag: put(at, 1) },
+        { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: put(at + 1, 0) },
+      ];
     });
   }
   return SQUARE.map(({ x, y }) => ({
-    kind: "size", at: { x: x * width, y: y * height },
+    kind: "size",
+    at: { x: x * width, y: y * height },
     drag(to) {
       const wide = clamp(Math.round(2 * x * to.x + width / 2), 5, REACH_MAX);
-      const high = area.kind === "picture" ? rounded((wide * height) / width) : clamp(Math.round(2 * y * to.y + height / 2), 5, REACH_MAX);
-      return { ...area, width: wide, height: high, ...placing(area)({ x: x * (wide - width), y: y * (high - height) }) };
+      const high =
+        area.kind === "picture"
+          ? rounded((wide * height) / width)
+          : clamp(Math.round(2 * y * to.y + height / 2), 5, REACH_MAX);
+      return {
+        ...area,
+        width: wide,
+        height: high,
+        ...placing(area)({ x: x * (wide - width), y: y * (high - height) }),
+      };
     },
   }));
 }
@@ -55,6 +79,7 @@ export function handlesOf(item, margin) {
   /** @type {Handle[]} */
   const handles = own.map(({ kind, at, drag }) => ({ kind, at: place(at), drag: (to) => drag(toLocal(item, to)) }));
   if (item.kind === "text") return handles;
-  const turn = (/** @type {Point} */ to) => turned([item], Math.round(facing(pivotOf([item]), to) / 5) * 5 - item.angle)[0];
+  const turn = (/** @type {Point} */ to) =>
+    turned([item], Math.round(facing(pivotOf([item]), to) / 5) * 5 - item.angle)[0];
   return [...handles, { kind: "turn", at: place({ x: centreOf(frame).x, y: frame.top - margin }), drag: turn }];
 }

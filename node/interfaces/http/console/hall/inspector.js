@@ -25,26 +25,50 @@ function contents(state, fields) {
       const { seats, standing } = totals([item()]);
       return seats + standing ? number(seats + standing) : "";
     };
-    return button([icon(ICONS[kind]), h("span", {}, fields.live(() => itemName(item()))), h("small", {}, fields.live(places))], () => state.select([item()]), "ghost");
+    return button(
+      [
+        icon(ICONS[kind]),
+        h(
+          "span",
+          {},
+          fields.live(() => itemName(item())),
+        ),
+        h("small", {}, fields.live(places)),
+      ],
+      () => state.select([item()]),
+      "ghost",
+    );
   });
   const more = state.drawing.items.length - LISTED_MAX;
   return [
     group(t("hall.bands"), bandList(state, fields)),
-    group(t("hall.contents"), h("div", { class: "hall-list" }, entries), more > 0 && h("small", {}, t("hall.contents.more", { count: more }))),
+    group(
+      t("hall.contents"),
+      h("div", { class: "hall-list" }, entries),
+      more > 0 && h("small", {}, t("hall.contents.more", { count: more })),
+    ),
   ];
 }
 
 /** @param {State} state @param {Fields} fields */
 function toolForm(state, fields) {
   const { tool } = state;
-  const reach = segmented(t("hall.reach"), "reach", ["brush", "row", "box"].map((name) => [name, t(`hall.reach.${name}`)]));
+  const reach = segmented(
+    t("hall.reach"),
+    "reach",
+    ["brush", "row", "box"].map((name) => [name, t(`hall.reach.${name}`)]),
+  );
   reach.onchange = ({ target }) => state.set({ reach: /** @type {HTMLInputElement} */ (target).value });
   fields.watch(() => reach.querySelectorAll("input").forEach((radio) => (radio.checked = radio.value === state.reach)));
   return [
     h("small", {}, t(`hall.tool.${tool}.hint`)),
     TOOLS[tool].sweeps && reach,
     tool === "paint" && bandForm(state, fields),
-    tool === "wheelchair" && fields.check(t("hall.withCompanion"), { get: () => state.withCompanion, set: (withCompanion) => state.set({ withCompanion }) }),
+    tool === "wheelchair" &&
+      fields.check(t("hall.withCompanion"), {
+        get: () => state.withCompanion,
+        set: (withCompanion) => state.set({ withCompanion }),
+      }),
     state.seats.length > 0 && seatForm(state, fields),
     (tool === "select" || tool === "pan") && contents(state, fields),
   ];
@@ -54,9 +78,22 @@ function toolForm(state, fields) {
 function header(state, fields) {
   const { items, tool } = state;
   const isOverview = tool === "select" && !items.length;
-  const title = items.length > 1 ? t("hall.items", { count: items.length }) : t(items.length ? `hall.kind.${items[0].kind}` : isOverview ? "hall.overview" : `hall.tool.${tool}`);
-  return h("div", { class: "hall-head" }, h("h2", {}, title), items.some(({ band }) => band) && h("small", {}, fields.live(() => capacity({ ...totals(state.items), wheelchair: 0 }))),
-    !isOverview && iconButton("close", t("hall.done"), () => state.select([])));
+  const title =
+    items.length > 1
+      ? t("hall.items", { count: items.length })
+      : t(items.length ? `hall.kind.${items[0].kind}` : isOverview ? "hall.overview" : `hall.tool.${tool}`);
+  return h(
+    "div",
+    { class: "hall-head" },
+    h("h2", {}, title),
+    items.some(({ band }) => band) &&
+      h(
+        "small",
+        {},
+        fields.live(() => capacity({ ...totals(state.items), wheelchair: 0 })),
+      ),
+    !isOverview && iconButton("close", t("hall.done"), () => state.select([])),
+  );
 }
 
 /** @param {import("./view.js").View} view */
@@ -67,17 +104,30 @@ export function inspector(view) {
   function update() {
     const { tool, items, seats, drawing } = state;
     const bands = drawing.bands.map(({ id, name }) => (tool === "paint" ? id : [id, name]));
-    const wanted = JSON.stringify([tool, items.map(({ id, kind }) => kind + id), Math.min(2, seats.length), seats[0]?.item, bands, drawing.items.length]);
+    const wanted = JSON.stringify([
+      tool,
+      items.map(({ id, kind }) => kind + id),
+      Math.min(2, seats.length),
+      seats[0]?.item,
+      bands,
+      drawing.items.length,
+    ]);
     // Controls stay while only values change, so that typing and dragging keep the focus.
     if (wanted === shown) return fields.refresh();
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
     [fields, shown] = [new Fields(), wanted];
-    fill(element, header(state, fields), items.length ? itemForm(state, fields) : toolForm(state, fields)).scrollTop = 0;
+    fill(element, header(state, fields), items.length ? itemForm(state, fields) : toolForm(state, fields)).scrollTop =
+      0;
     const nameOf = (/** @type {Element} */ control) => control.ariaLabel ?? control.textContent;
-    if (focused) ([...element.querySelectorAll("button")].find((other) => !other.disabled && nameOf(other) === nameOf(focused)) ?? element).focus({ preventScroll: true });
+    if (focused)
+      (
+        [...element.querySelectorAll("button")].find((other) => !other.disabled && nameOf(other) === nameOf(focused)) ??
+        element
+      ).focus({ preventScroll: true });
   }
   state.addEventListener("change", update);
-  for (const type of ["click", "input"]) element.addEventListener(type, () => state.items.length && view.reveal(boxAround(state.items)));
+  for (const type of ["click", "input"])
+    element.addEventListener(type, () => state.items.length && view.reveal(boxAround(state.items)));
   update();
   return element;
 }

@@ -11,14 +11,22 @@ import { shift } from "./marks.js";
 import { TOOLS, append, deleteSelection, stroke, wholeRows } from "./tools.js";
 
 /** @type {Record<string, Point>} */
-const ARROWS = { ArrowLeft: { x: -1, y: 0 }, ArrowRight: { x: 1, y: 0 }, ArrowUp: { x: 0, y: -1 }, ArrowDown: { x: 0, y: 1 } };
+const ARROWS = {
+  ArrowLeft: { x: -1, y: 0 },
+  ArrowRight: { x: 1, y: 0 },
+  ArrowUp: { x: 0, y: -1 },
+  ArrowDown: { x: 0, y: 1 },
+};
 /** @type {Record<string, number>} */
 const PAGES = { PageUp: -1, PageDown: 1 };
 
 /** Returns the seat that a key leads to: along the row, in the next row, or in the next block. @param {State} state @param {string} key */
 function nextSeat({ drawing, cursor, tool }, key) {
-  const reachable = (/** @type {import("./layout.js").Seat} */ seat) => !seat.removed || tool === "erase" || seat === cursor;
-  const rows = drawing.items.flatMap((item) => layoutOf(item).rows.map(({ places }) => places.filter(reachable))).filter((row) => row.length);
+  const reachable = (/** @type {import("./layout.js").Seat} */ seat) =>
+    !seat.removed || tool === "erase" || seat === cursor;
+  const rows = drawing.items
+    .flatMap((item) => layoutOf(item).rows.map(({ places }) => places.filter(reachable)))
+    .filter((row) => row.length);
   const at = rows.findIndex(([first]) => first.item === cursor?.item && first.row === cursor.row);
   if (!cursor || at < 0) return rows[0]?.[0];
   const row = rows[at];
@@ -28,14 +36,21 @@ function nextSeat({ drawing, cursor, tool }, key) {
     return firsts.at((firsts.findIndex(({ item }) => item === cursor.item) + PAGES[key]) % firsts.length);
   }
   const { x, y } = ARROWS[key];
-  return y ? nearest(rows[at + y] ?? row, cursor) : row[row.indexOf(cursor) + x] ?? cursor;
+  return y ? nearest(rows[at + y] ?? row, cursor) : (row[row.indexOf(cursor) + x] ?? cursor);
 }
 
 /** Returns whether the key had a meaning. @param {View} view @param {KeyboardEvent} event */
 function onSeats(view, { key, shiftKey, altKey }) {
-  const { state, state: { cursor, tool } } = view;
+  const {
+    state,
+    state: { cursor, tool },
+  } = view;
   const sweeps = shiftKey && TOOLS[tool].sweeps;
-  if (key in ARROWS && altKey) state.edit(shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }), `shift ${state.seats.map(({ item, row, column }) => [item, row, column])}`);
+  if (key in ARROWS && altKey)
+    state.edit(
+      shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }),
+      `shift ${state.seats.map(({ item, row, column }) => [item, row, column])}`,
+    );
   else if (key in ARROWS || key in PAGES || key === "Home" || key === "End") {
     const next = nextSeat(state, key);
     state.set({ cursor: next });
@@ -49,13 +64,25 @@ function onSeats(view, { key, shiftKey, altKey }) {
 
 /** Returns whether the key had a meaning. @param {View} view @param {KeyboardEvent} event */
 function onItems(view, { key, shiftKey }) {
-  const { state, state: { drawing, items } } = view;
+  const {
+    state,
+    state: { drawing, items },
+  } = view;
   const [arrow, step, ids] = [ARROWS[key], shiftKey ? PITCH : 5, items.map(({ id }) => id)];
   if (arrow && !items.length) view.pan(arrow.x * -60, arrow.y * -60);
-  else if (arrow) state.edit(replace(drawing, items.map((item) => moved(item, arrow.x * step, arrow.y * step))), `move ${ids}`);
+  else if (arrow)
+    state.edit(
+      replace(
+        drawing,
+        items.map((item) => moved(item, arrow.x * step, arrow.y * step)),
+      ),
+      `move ${ids}`,
+    );
   else if (key.toLowerCase() === "r") state.edit(replace(drawing, turned(items, shiftKey ? -15 : 15)), `turn ${ids}`);
   else if (key in PAGES) {
-    const next = drawing.items.at((items.length ? drawing.items.indexOf(items[items.length - 1]) + PAGES[key] : 0) % drawing.items.length);
+    const next = drawing.items.at(
+      (items.length ? drawing.items.indexOf(items[items.length - 1]) + PAGES[key] : 0) % drawing.items.length,
+    );
     if (next) state.select([...items.filter((item) => shiftKey && item !== next), next]);
   } else return false;
   if (state.items.length) view.reveal(boxAround(state.items));
@@ -68,9 +95,13 @@ export function followKeyboard(view) {
   /** @type {Partial<Record<string, () => void>>} */
   const commands = {
     ...Object.fromEntries(Object.entries(TOOLS).map(([tool, { key }]) => [key, () => state.use(tool)])),
-    "+": () => view.zoom(1.4), "=": () => view.zoom(1.4), "-": () => view.zoom(1 / 1.4), "0": () => view.fit(),
-    "Delete": () => deleteSelection(state), "Backspace": () => deleteSelection(state),
-    "Escape": () => (state.seats.length ? state.set({ seats: [] }) : state.select([])),
+    "+": () => view.zoom(1.4),
+    "=": () => view.zoom(1.4),
+    "-": () => view.zoom(1 / 1.4),
+    0: () => view.fit(),
+    Delete: () => deleteSelection(state),
+    Backspace: () => deleteSelection(state),
+    Escape: () => (state.seats.length ? state.set({ seats: [] }) : state.select([])),
     "Control+d"() {
       append(state, duplicate(state.drawing, state.items));
       if (state.items.length) view.reveal(boxAround(state.items));
@@ -84,6 +115,7 @@ export function followKeyboard(view) {
     const hasControl = event.ctrlKey || event.metaKey;
     const command = commands[hasControl ? `Control+${event.key.toLowerCase()}` : event.key];
     command?.();
-    if (command || (!hasControl && (["select", "pan"].includes(state.tool) ? onItems : onSeats)(view, event))) event.preventDefault();
+    if (command || (!hasControl && (["select", "pan"].includes(state.tool) ? onItems : onSeats)(view, event)))
+      event.preventDefault();
   });
 }

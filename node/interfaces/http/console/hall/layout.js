@@ -2,7 +2,18 @@
 
 /** @import { Block, Imported, Item, Kept, Mark, Point, Rows, SeatType, Table } from "./drawing.js" */
 import { PITCH, SEAT_SIZE, cached, isBlock } from "./drawing.js";
-import { DEGREE, boxOf, contains, cornersOf, distance, distanceToLine, encloses, outlineOf, overlap, placing } from "./geometry.js";
+import {
+  DEGREE,
+  boxOf,
+  contains,
+  cornersOf,
+  distance,
+  distanceToLine,
+  encloses,
+  outlineOf,
+  overlap,
+  placing,
+} from "./geometry.js";
 import { rowLabel, seatNumbers } from "./numbering.js";
 
 /** The width of an aisle, in seats or rows. */
@@ -21,7 +32,8 @@ const UNMARKED = {};
 /** @typedef {Point & {column: number, aisle?: boolean, number?: string, kept?: Kept}} Slot */
 
 /** Returns the length of the front row, with its aisles. @param {Rows} block */
-export const frontLength = ({ seats, aisles, seatGap }) => (seats + AISLE * aisles.filter((after) => after < seats).length) * seatGap;
+export const frontLength = ({ seats, aisles, seatGap }) =>
+  (seats + AISLE * aisles.filter((after) => after < seats).length) * seatGap;
 
 /** @param {Rows} block @returns {Slot[][]} */
 function gridSlots(block) {
@@ -54,7 +66,11 @@ export function tableTop({ shape, seats }) {
     const width = Math.round(Math.max(32, (seats * (PITCH + 3)) / Math.PI - 2 * LEGROOM));
     return { shape: "ellipse", width, height: width };
   }
-  return { shape: "rectangle", width: Math.max(1, Math.ceil(seats / 2) - (shape === "ends" ? 1 : 0)) * PITCH + 8, height: 34 };
+  return {
+    shape: "rectangle",
+    width: Math.max(1, Math.ceil(seats / 2) - (shape === "ends" ? 1 : 0)) * PITCH + 8,
+    height: 34,
+  };
 }
 
 /** Lists a table's seats clockwise. @param {Table} table @returns {Slot[]} */
@@ -74,7 +90,10 @@ function tableSlots(table) {
 
 /** @param {Block} block @returns {Slot[][]} */
 function slotsOf(block) {
-  if (block.kind === "imported") return block.lines.map(({ seats }) => seats.map(({ x, y, number, kept }, column) => ({ column, x, y, number, kept })));
+  if (block.kind === "imported")
+    return block.lines.map(({ seats }) =>
+      seats.map(({ x, y, number, kept }, column) => ({ column, x, y, number, kept })),
+    );
   return block.kind === "rows" ? gridSlots(block) : [tableSlots(block)];
 }
 
@@ -103,14 +122,30 @@ function placesOf(block, row, slots) {
     const mark = marks[slot.column] ?? UNMARKED;
     const { x, y } = place({ x: slot.x + (mark.dx ?? 0), y: slot.y + (mark.dy ?? 0) });
     return {
-      item: block.id, row, column: slot.column, x, y, number: slot.number ?? "", band: mark.band ?? block.band, type: mark.type ?? "", kept: slot.kept,
-      restricted: Boolean(mark.restricted), blocked: Boolean(mark.blocked), removed: Boolean(mark.removed), aisle: Boolean(slot.aisle),
+      item: block.id,
+      row,
+      column: slot.column,
+      x,
+      y,
+      number: slot.number ?? "",
+      band: mark.band ?? block.band,
+      type: mark.type ?? "",
+      kept: slot.kept,
+      restricted: Boolean(mark.restricted),
+      blocked: Boolean(mark.blocked),
+      removed: Boolean(mark.removed),
+      aisle: Boolean(slot.aisle),
     };
   });
   if (block.numbering) {
     const counted = places.filter(({ removed }) => block.countsRemoved || !removed);
     const centre = centreColumn(block, row, slots);
-    const numbers = seatNumbers(block.numbering, counted.length, block.firstSeat, counted.filter(({ column }) => column < centre).length);
+    const numbers = seatNumbers(
+      block.numbering,
+      counted.length,
+      block.firstSeat,
+      counted.filter(({ column }) => column < centre).length,
+    );
     counted.forEach((seat, at) => (seat.number = String(numbers[at])));
   }
   const last = places.findLastIndex(({ removed }) => !removed);
@@ -131,22 +166,40 @@ function placesOf(block, row, slots) {
 export const layoutOf = cached((/** @type {Item} */ item) => {
   const slots = isBlock(item) ? slotsOf(item) : [];
   /** @type {Row[]} */
-  const rows = !isBlock(item) ? [] : slots.map((line, row) => {
-    const places = placesOf(item, row, line);
-    const label = item.kind === "table" ? item.label : labelOf(item, row, slots.length);
-    return { label, places, seats: places.filter(({ removed }) => !removed), kept: item.kind === "imported" ? item.lines[row].kept : undefined };
-  });
+  const rows = !isBlock(item)
+    ? []
+    : slots.map((line, row) => {
+        const places = placesOf(item, row, line);
+        const label = item.kind === "table" ? item.label : labelOf(item, row, slots.length);
+        return {
+          label,
+          places,
+          seats: places.filter(({ removed }) => !removed),
+          kept: item.kind === "imported" ? item.lines[row].kept : undefined,
+        };
+      });
   const own = item.kind === "table" ? outlineOf(tableTop(item)) : isBlock(item) ? [] : outlineOf(item);
   const outline = own.map(placing(item));
   // This is much faster than `flat` for many seats.
   const places = /** @type {Seat[]} */ ([]).concat(...rows.map((row) => row.places));
   const margin = isBlock(item) ? PITCH * 0.6 : 0;
   const seats = places.filter(({ removed }) => !removed);
-  return { rows, places, seats, outline, box: boxOf(outline.concat(places), margin), frame: boxOf(own.concat(...slots), margin) };
+  return {
+    rows,
+    places,
+    seats,
+    outline,
+    box: boxOf(outline.concat(places), margin),
+    frame: boxOf(own.concat(...slots), margin),
+  };
 });
 
 /** @param {Item[]} items */
-export const boxAround = (items, margin = 0) => boxOf(items.flatMap((item) => cornersOf(layoutOf(item).box)), margin);
+export const boxAround = (items, margin = 0) =>
+  boxOf(
+    items.flatMap((item) => cornersOf(layoutOf(item).box)),
+    margin,
+  );
 
 /** @param {Item[]} items @param {SeatRef} seat */
 export function rowOf(items, seat) {
@@ -157,21 +210,28 @@ export function rowOf(items, seat) {
 /** Finds seats again after a change. Those that no longer exist are left out. @param {Item[]} items @param {SeatRef[]} seats */
 export function resolve(items, seats) {
   const rows = new Map(items.map((item) => [item.id, layoutOf(item).rows]));
-  return seats.map(({ item, row, column }) => {
-    const places = rows.get(item)?.[row]?.places;
-    return places?.[column - places[0]?.column];
-  }).filter((seat) => seat !== undefined);
+  return seats
+    .map(({ item, row, column }) => {
+      const places = rows.get(item)?.[row]?.places;
+      return places?.[column - places[0]?.column];
+    })
+    .filter((seat) => seat !== undefined);
 }
 
 /** Returns the seats in a box, including removed ones. @param {Item[]} items @param {import("./geometry.js").Box} box */
 export const seatsIn = (items, box) =>
-  items.map(layoutOf).filter((layout) => overlap(layout.box, box)).flatMap(({ places }) => places.filter((seat) => contains(box, seat)));
+  items
+    .map(layoutOf)
+    .filter((layout) => overlap(layout.box, box))
+    .flatMap(({ places }) => places.filter((seat) => contains(box, seat)));
 
 /** @param {Item[]} items @param {Point} from @param {Point} to @param {number} reach */
-export const seatsAlong = (items, from, to, reach) => seatsIn(items, boxOf([from, to], reach)).filter((seat) => distanceToLine(seat, from, to) <= reach);
+export const seatsAlong = (items, from, to, reach) =>
+  seatsIn(items, boxOf([from, to], reach)).filter((seat) => distanceToLine(seat, from, to) <= reach);
 
 /** @param {Seat[]} seats @param {Point} point @returns {Seat | undefined} */
-export const nearest = (seats, point) => seats.reduce((best, seat) => (distance(seat, point) < distance(best, point) ? seat : best), seats[0]);
+export const nearest = (seats, point) =>
+  seats.reduce((best, seat) => (distance(seat, point) < distance(best, point) ? seat : best), seats[0]);
 
 /** @param {Item[]} items @param {Point} point */
 export const seatAt = (items, point, reach = SEAT_SIZE) => nearest(seatsAlong(items, point, point, reach), point);
@@ -181,5 +241,8 @@ export function itemAt(items, point) {
   const seat = seatAt(items.toReversed(), point);
   if (seat) return items.find(({ id }) => id === seat.item);
   const size = (/** @type {Item} */ item) => (isBlock(item) ? 0 : item.width * item.height);
-  return items.filter((item) => encloses(layoutOf(item).outline, point)).sort((a, b) => size(b) - size(a)).at(-1);
+  return items
+    .filter((item) => encloses(layoutOf(item).outline, point))
+    .sort((a, b) => size(b) - size(a))
+    .at(-1);
 }

@@ -24,16 +24,28 @@ export function mark(drawing, seats, change) {
     const given = typeof change === "function" ? change(old ?? {}, edit.block) : change;
     line[seat.column] = old ? { ...old, ...given } : given;
   }
-  return replace(drawing, [...edits.values()].map(({ block, rows }) => ({ ...block, marks: { ...block.marks, ...rows } })));
+  return replace(
+    drawing,
+    [...edits.values()].map(({ block, rows }) => ({ ...block, marks: { ...block.marks, ...rows } })),
+  );
 }
 
 /** @param {Drawing} drawing @param {Seat[]} seats @param {number} band */
-export const paint = (drawing, seats, band) => mark(drawing, seats.filter((seat) => seat.band !== band), { band });
+export const paint = (drawing, seats, band) =>
+  mark(
+    drawing,
+    seats.filter((seat) => seat.band !== band),
+    { band },
+  );
 
 /** Puts whole items into one band. @param {Drawing} drawing @param {import("./drawing.js").Item[]} items @param {number} band */
 export function paintItems(drawing, items, band) {
   const painted = items.filter((item) => item.band !== undefined).map((item) => ({ ...item, band }));
-  return mark(replace(drawing, painted), painted.flatMap((item) => layoutOf(item).places.filter((seat) => seat.band !== band)), { band: undefined });
+  return mark(
+    replace(drawing, painted),
+    painted.flatMap((item) => layoutOf(item).places.filter((seat) => seat.band !== band)),
+    { band: undefined },
+  );
 }
 
 /** Moves a band's seats to the next cheaper band, or else to the next dearer one. @param {Drawing} drawing @param {number} id @returns {Drawing} */
@@ -41,8 +53,13 @@ export function removeBand(drawing, id) {
   const at = drawing.bands.findIndex((band) => band.id === id);
   const band = (drawing.bands[at + 1] ?? drawing.bands[at - 1]).id;
   // Marks outside a block count too: they come back when it is enlarged.
-  const seats = drawing.items.filter(isBlock).flatMap((block) => Object.entries(block.marks).flatMap(([row, line]) =>
-    Object.entries(line).filter(([, old]) => old.band === id).map(([column]) => ({ item: block.id, row: Number(row), column: Number(column) }))));
+  const seats = drawing.items.filter(isBlock).flatMap((block) =>
+    Object.entries(block.marks).flatMap(([row, line]) =>
+      Object.entries(line)
+        .filter(([, old]) => old.band === id)
+        .map(([column]) => ({ item: block.id, row: Number(row), column: Number(column) })),
+    ),
+  );
   const items = mark(drawing, seats, { band }).items.map((item) => (item.band === id ? { ...item, band } : item));
   return { ...drawing, items, bands: drawing.bands.toSpliced(at, 1) };
 }
@@ -51,7 +68,9 @@ export function removeBand(drawing, id) {
 function neighbours(drawing, seat) {
   const seats = rowOf(drawing.items, seat)?.seats ?? [];
   const at = seats.findIndex(({ column }) => column === seat.column);
-  return [!seat.aisle && seats[at + 1], !seats[at - 1]?.aisle && seats[at - 1]].filter((other) => typeof other === "object");
+  return [!seat.aisle && seats[at + 1], !seats[at - 1]?.aisle && seats[at - 1]].filter(
+    (other) => typeof other === "object",
+  );
 }
 
 /** Makes a seat a wheelchair place with a companion seat of the same band beside it, or makes both ordinary again.
@@ -59,12 +78,22 @@ function neighbours(drawing, seat) {
 export function toggleWheelchair(drawing, seat, withCompanion = true) {
   const beside = neighbours(drawing, seat);
   if (seat.type === "wheelchair") {
-    const isNeeded = (/** @type {Seat} */ companion) => neighbours(drawing, companion).some((other) =>
-      other.column !== seat.column && other.type === "wheelchair" && neighbours(drawing, other).filter(({ type }) => type === "companion").length === 1);
-    return mark(drawing, [seat, ...beside.filter((other) => other.type === "companion" && !isNeeded(other))], { type: "" });
+    const isNeeded = (/** @type {Seat} */ companion) =>
+      neighbours(drawing, companion).some(
+        (other) =>
+          other.column !== seat.column &&
+          other.type === "wheelchair" &&
+          neighbours(drawing, other).filter(({ type }) => type === "companion").length === 1,
+      );
+    return mark(drawing, [seat, ...beside.filter((other) => other.type === "companion" && !isNeeded(other))], {
+      type: "",
+    });
   }
   const companion = withCompanion && beside.find(({ type, blocked }) => !type && !blocked);
-  return mark(mark(drawing, [seat], { type: "wheelchair" }), companion ? [companion] : [], { type: "companion", band: seat.band });
+  return mark(mark(drawing, [seat], { type: "wheelchair" }), companion ? [companion] : [], {
+    type: "companion",
+    band: seat.band,
+  });
 }
 
 /** Opens or closes the aisle after a seat: through all rows of a drawn block, or else in its row. @param {Drawing} drawing @param {Seat} seat */
@@ -72,15 +101,18 @@ export function toggleAisle(drawing, seat) {
   const [block, after] = [blockOf(drawing, seat), seat.column + 1];
   if (block.kind === "table" || rowOf(drawing.items, seat)?.seats.at(-1)?.column === seat.column) return drawing;
   if (block.kind !== "rows" || after < 1 || after >= block.seats) return mark(drawing, [seat], { aisle: !seat.aisle });
-  const aisles = block.aisles.includes(after) ? block.aisles.filter((other) => other !== after) : [...block.aisles, after].sort((a, b) => a - b);
+  const aisles = block.aisles.includes(after)
+    ? block.aisles.filter((other) => other !== after)
+    : [...block.aisles, after].sort((a, b) => a - b);
   return replace(drawing, [{ ...block, aisles }]);
 }
 
 /** @param {Drawing} drawing @param {SeatRef[]} seats @param {Point} by In the hall's coordinates. */
-export const shift = (drawing, seats, by) => mark(drawing, seats, ({ dx = 0, dy = 0 }, { angle }) => {
-  const { x, y } = toLocal({ x: 0, y: 0, angle }, by);
-  return { dx: rounded(dx + x), dy: rounded(dy + y) };
-});
+export const shift = (drawing, seats, by) =>
+  mark(drawing, seats, ({ dx = 0, dy = 0 }, { angle }) => {
+    const { x, y } = toLocal({ x: 0, y: 0, angle }, by);
+    return { dx: rounded(dx + x), dy: rounded(dy + y) };
+  });
 
 /** Adds a seat to an imported row, at the end that is nearer to `seat`. @param {Drawing} drawing @param {SeatRef} seat */
 export function extendRow(drawing, seat) {
@@ -91,19 +123,34 @@ export function extendRow(drawing, seat) {
   const [end, inner = { x: end.x - PITCH, y: end.y, number: "" }] = isAtStart ? line.seats : line.seats.toReversed();
   const share = Math.min(1, (PITCH * 1.4) / distance(end, inner));
   const step = Math.abs(Number(end.number) - Number(inner.number)) === 2 ? 2 : 1;
-  const number = unusedName(end.number, line.seats.map((other) => other.number), step);
-  const added = { x: rounded(end.x + (end.x - inner.x) * share), y: rounded(end.y + (end.y - inner.y) * share), number };
+  const number = unusedName(
+    end.number,
+    line.seats.map((other) => other.number),
+    step,
+  );
+  const added = {
+    x: rounded(end.x + (end.x - inner.x) * share),
+    y: rounded(end.y + (end.y - inner.y) * share),
+    number,
+  };
   const old = block.marks[seat.row] ?? {};
-  const marks = Object.fromEntries(Object.entries(old).map(([column, one]) => [Number(column) + Number(isAtStart), one]));
+  const marks = Object.fromEntries(
+    Object.entries(old).map(([column, one]) => [Number(column) + Number(isAtStart), one]),
+  );
   const { band, dx, dy } = old[isAtStart ? 0 : line.seats.length - 1] ?? {};
   marks[isAtStart ? 0 : line.seats.length] = { band, dx, dy };
-  const lines = block.lines.with(seat.row, { ...line, seats: isAtStart ? [added, ...line.seats] : [...line.seats, added] });
+  const lines = block.lines.with(seat.row, {
+    ...line,
+    seats: isAtStart ? [added, ...line.seats] : [...line.seats, added],
+  });
   return replace(drawing, [{ ...block, lines, marks: { ...block.marks, [seat.row]: marks } }]);
 }
 
 /** Returns some rows of a block, with the labels that they have now. @param {Imported} block @param {number[]} rows @returns {Imported} */
 const partOf = (block, rows) => ({
-  ...block, lettering: "", rowNames: {},
+  ...block,
+  lettering: "",
+  rowNames: {},
   lines: rows.map((row) => ({ ...block.lines[row], label: layoutOf(block).rows[row].label })),
   marks: Object.fromEntries(rows.map((row, at) => [at, block.marks[row] ?? {}])),
 });
@@ -111,22 +158,34 @@ const partOf = (block, rows) => ({
 /** Moves the imported rows that have any of the seats to a new section. Many plans have all their blocks in one.
  * @param {Drawing} drawing @param {SeatRef[]} seats */
 export function splitRows(drawing, seats) {
-  return drawing.items.filter((item) => item.kind === "imported").reduce((next, block) => {
-    const chosen = new Set(seats.filter(({ item }) => item === block.id).map(({ row }) => row));
-    const [leaving, staying] = [true, false].map((side) => [...block.lines.keys()].filter((row) => chosen.has(row) === side));
-    if (!leaving.length || !staying.length) return next;
-    return add(replace(next, [partOf(block, staying)]), { ...partOf(block, leaving), section: unusedName(block.section, sectionNames(next.items)) });
-  }, drawing);
+  return drawing.items
+    .filter((item) => item.kind === "imported")
+    .reduce((next, block) => {
+      const chosen = new Set(seats.filter(({ item }) => item === block.id).map(({ row }) => row));
+      const [leaving, staying] = [true, false].map((side) =>
+        [...block.lines.keys()].filter((row) => chosen.has(row) === side),
+      );
+      if (!leaving.length || !staying.length) return next;
+      return add(replace(next, [partOf(block, staying)]), {
+        ...partOf(block, leaving),
+        section: unusedName(block.section, sectionNames(next.items)),
+      });
+    }, drawing);
 }
 
 /** Changes the length of a block's rows. With symmetrical aisles, it does so in the middle, so that the aisles stay
  * symmetrical and wheelchair places stay at the ends. @param {Rows} block @param {number} seats @returns {Rows} */
 export function withRowLength(block, seats) {
-  const isSymmetrical = block.aisles.length > 0 && block.aisles.every((after) => block.aisles.some((other) => Math.abs(after + other - block.seats) <= 1));
+  const isSymmetrical =
+    block.aisles.length > 0 &&
+    block.aisles.every((after) => block.aisles.some((other) => Math.abs(after + other - block.seats) <= 1));
   if (!isSymmetrical) return { ...block, seats };
   const [added, middle] = [seats - block.seats, Math.min(seats, block.seats) >> 1];
-  const moved = (/** @type {number} */ column) => (column < middle ? [column] : column + added < middle ? [] : [column + added]);
-  const aisles = block.aisles.flatMap((after) => (Math.abs(2 * after - block.seats) <= 1 ? [seats >> 1] : moved(after))).filter((after) => after > 0);
+  const moved = (/** @type {number} */ column) =>
+    column < middle ? [column] : column + added < middle ? [] : [column + added];
+  const aisles = block.aisles
+    .flatMap((after) => (Math.abs(2 * after - block.seats) <= 1 ? [seats >> 1] : moved(after)))
+    .filter((after) => after > 0);
   const marks = Object.entries(block.marks).map(([row, line]) => {
     const kept = Object.entries(line).flatMap(([column, old]) => moved(Number(column)).map((to) => [to, old]));
     const band = line[middle]?.band;

@@ -4,7 +4,21 @@ import { folded } from "./drawing.js";
 
 /** @type {Record<string, string>} */
 const ALPHABETS = { letters: "ABCDEFGHIJKLMNOPQRSTUVWXYZ", clear: "ABCDEFGHJKLMNPQRSTUVWXYZ" };
-const ROMAN = Object.entries({ M: 1000, CM: 900, D: 500, CD: 400, C: 100, XC: 90, L: 50, XL: 40, X: 10, IX: 9, V: 5, IV: 4, I: 1 });
+const ROMAN = Object.entries({
+  M: 1000,
+  CM: 900,
+  D: 500,
+  CD: 400,
+  C: 100,
+  XC: 90,
+  L: 50,
+  XL: 40,
+  X: 10,
+  IX: 9,
+  V: 5,
+  IV: 4,
+  I: 1,
+});
 const FIRST_ROW_MAX = 999;
 
 export const LETTERINGS = ["letters", "clear", "numbers", "roman"];
@@ -21,17 +35,23 @@ export function rowLabel(lettering, position) {
 /** Returns the position of a label, if the lettering has it. @param {string} lettering @param {string} label */
 export function rowPosition(lettering, label) {
   const wanted = label.normalize("NFKC").trim().toUpperCase();
-  for (let position = 1; position <= FIRST_ROW_MAX; position++) if (rowLabel(lettering, position) === wanted) return position;
+  for (let position = 1; position <= FIRST_ROW_MAX; position++)
+    if (rowLabel(lettering, position) === wanted) return position;
   return undefined;
 }
 
 /** Each scheme, and the one that suits its mirror image on the other side of the hall. @type {Record<string, string>} */
 export const NUMBERINGS = {
-  "all": "all-reversed", "all-reversed": "all",
-  "centre": "centre-reversed", "centre-reversed": "centre",
-  "sides": "sides-reversed", "sides-reversed": "sides",
-  "odd": "even-reversed", "odd-reversed": "even",
-  "even": "odd-reversed", "even-reversed": "odd",
+  all: "all-reversed",
+  "all-reversed": "all",
+  centre: "centre-reversed",
+  "centre-reversed": "centre",
+  sides: "sides-reversed",
+  "sides-reversed": "sides",
+  odd: "even-reversed",
+  "odd-reversed": "even",
+  even: "odd-reversed",
+  "even-reversed": "odd",
 };
 
 /** Numbers a row from left to right.

@@ -21,30 +21,49 @@ const [SLIP, SNAP] = [4, 6];
 const handleAt = (view, point, pixels) => view.handles.find(({ at }) => distance(at, point) * view.scale < pixels);
 
 /** @param {View} view @param {Point} from @returns {Gesture} */
-const panning = (view, from) => ({ move: (to) => view.pan((to.x - from.x) * view.scale, (to.y - from.y) * view.scale) });
+const panning = (view, from) => ({
+  move: (to) => view.pan((to.x - from.x) * view.scale, (to.y - from.y) * view.scale),
+});
 
 /** @param {View} view @param {Point} from @param {(box: Box) => void} take @returns {Gesture} */
-const boxing = (view, from, take) => ({ move: (to) => (view.marquee = boxOf([from, to])), drop: () => view.marquee && take(view.marquee) });
+const boxing = (view, from, take) => ({
+  move: (to) => (view.marquee = boxOf([from, to])),
+  drop: () => view.marquee && take(view.marquee),
+});
 
 /** @param {View} view @param {Point} from @param {Point} held The item that snaps. @returns {Gesture} */
 function moving(view, from, held) {
-  const { state, state: { drawing, items } } = view;
+  const {
+    state,
+    state: { drawing, items },
+  } = view;
   const others = drawing.items.filter((item) => !items.includes(item) && item.kind !== "picture");
   /** @type {Gesture["move"]} */
   const move = (to, { altKey }) => {
     const [right, down] = /** @type {const} */ (["x", "y"]).map((axis) => {
       const wanted = held[axis] + to[axis] - from[axis];
-      view.guides[axis] = altKey ? undefined : others.find((other) => Math.abs(other[axis] - wanted) * view.scale < SNAP)?.[axis];
+      view.guides[axis] = altKey
+        ? undefined
+        : others.find((other) => Math.abs(other[axis] - wanted) * view.scale < SNAP)?.[axis];
       return (view.guides[axis] ?? (altKey ? wanted : Math.round(wanted / GRID) * GRID)) - held[axis];
     });
-    state.edit(replace(drawing, items.map((item) => moved(item, right, down))), move);
+    state.edit(
+      replace(
+        drawing,
+        items.map((item) => moved(item, right, down)),
+      ),
+      move,
+    );
   };
   return { move, edits: move };
 }
 
 /** @param {View} view @param {Point} from @param {PointerEvent} event @returns {Gesture} */
 function onItems(view, from, event) {
-  const { state, state: { drawing, items } } = view;
+  const {
+    state,
+    state: { drawing, items },
+  } = view;
   const isTouch = event.pointerType === "touch";
   const handle = handleAt(view, from, isTouch ? 22 : 11);
   if (handle) return { move: (to) => state.edit(replace(drawing, [handle.drag(to)]), handle), edits: handle };
@@ -54,10 +73,15 @@ function onItems(view, from, event) {
   const item = itemAt(items, from) ?? top ?? items.find((one) => contains(layoutOf(one).frame, toLocal(one, from)));
   const kept = event.shiftKey || event.ctrlKey || event.metaKey ? items : [];
   if (!item) {
-    const take = (/** @type {Box} */ box) => state.select(loose.filter((one) => kept.includes(one) || contains(box, centreOf(layoutOf(one).box))));
+    const take = (/** @type {Box} */ box) =>
+      state.select(loose.filter((one) => kept.includes(one) || contains(box, centreOf(layoutOf(one).box))));
     return { ...(isTouch ? panning(view, from) : boxing(view, from, take)), click: () => state.select(kept) };
   }
-  if (items.includes(item)) return { ...moving(view, from, item), click: () => state.select(kept.length ? kept.filter((one) => one !== item) : [top ?? item]) };
+  if (items.includes(item))
+    return {
+      ...moving(view, from, item),
+      click: () => state.select(kept.length ? kept.filter((one) => one !== item) : [top ?? item]),
+    };
   // A finger moves only what is already selected, so that looking around changes nothing.
   if (isTouch) return { ...panning(view, from), click: () => state.select([item]) };
   state.select([...kept, item]);
@@ -65,7 +89,14 @@ function onItems(view, from, event) {
 }
 
 /** Returns the seat before the gap that is nearest to a point. @param {View} view @param {Point} point */
-function seatBeforeGap({ state: { drawing: { items } } }, point) {
+function seatBeforeGap(
+  {
+    state: {
+      drawing: { items },
+    },
+  },
+  point,
+) {
   const seat = seatAt(items, point, 2 * SEAT_SIZE);
   if (!seat) return undefined;
   const seats = rowOf(items, seat)?.seats ?? [];
@@ -75,10 +106,14 @@ function seatBeforeGap({ state: { drawing: { items } } }, point) {
 
 /** @param {View} view @param {Point} from @param {PointerEvent} event @returns {Gesture} */
 function onSeats(view, from, event) {
-  const { state, state: { drawing, tool, seats } } = view;
+  const {
+    state,
+    state: { drawing, tool, seats },
+  } = view;
   const seat = tool === "aisle" ? seatBeforeGap(view, from) : seatAt(drawing.items, from, SEAT_SIZE * 0.8);
   if (tool === "seats" && !(event.shiftKey || event.ctrlKey || event.metaKey)) {
-    const move = (/** @type {Point} */ to) => state.edit(shift(drawing, seats, { x: to.x - from.x, y: to.y - from.y }), move);
+    const move = (/** @type {Point} */ to) =>
+      state.edit(shift(drawing, seats, { x: to.x - from.x, y: to.y - from.y }), move);
     if (seat && seats.includes(seat)) return { move, edits: move, click: () => state.set({ seats: [seat] }) };
     state.set({ seats: [] });
   }
@@ -86,7 +121,8 @@ function onSeats(view, from, event) {
   function click() {
     const area = tool === "paint" && itemAt(drawing.items, from);
     if (seat) apply([seat]);
-    else if (area) state.edit(paintItems(drawing, area.kind === "standing" || area.kind === "table" ? [area] : [], state.band));
+    else if (area)
+      state.edit(paintItems(drawing, area.kind === "standing" || area.kind === "table" ? [area] : [], state.band));
   }
   if (!TOOLS[tool].sweeps) return { ...panning(view, from), click };
   if (state.reach === "box") return { ...boxing(view, from, (box) => apply(seatsIn(drawing.items, box))), click };
@@ -153,9 +189,16 @@ export function followPointer(view, hover) {
     event.stopImmediatePropagation();
     if (event.key === "Escape") finish(true);
   });
-  canvas.addEventListener("wheel", (event) => {
-    event.preventDefault();
-    // A touchpad sends a pinch as small steps with the control key.
-    view.zoom(Math.exp(-event.deltaY * (event.ctrlKey && Math.abs(event.deltaY) < 50 ? 0.01 : 0.0015)), pixelOf(event));
-  }, { passive: false });
+  canvas.addEventListener(
+    "wheel",
+    (event) => {
+      event.preventDefault();
+      // A touchpad sends a pinch as small steps with the control key.
+      view.zoom(
+        Math.exp(-event.deltaY * (event.ctrlKey && Math.abs(event.deltaY) < 50 ? 0.01 : 0.0015)),
+        pixelOf(event),
+      );
+    },
+    { passive: false },
+  );
 }

@@ -15,7 +15,7 @@ const CLEARANCE = SEAT_SIZE * 0.7;
 
 const countsOf = cached((/** @type {Item} */ item) => {
   const { seats } = layoutOf(item);
-  const standing = item.kind === "standing" ? item.capacity ?? 0 : 0;
+  const standing = item.kind === "standing" ? (item.capacity ?? 0) : 0;
   /** @type {Map<number | undefined, number>} */
   const bands = new Map(standing ? [[item.band, standing]] : []);
   for (const { band } of seats) bands.set(band, (bands.get(band) ?? 0) + 1);
@@ -23,7 +23,12 @@ const countsOf = cached((/** @type {Item} */ item) => {
 });
 
 export const totals = cached((/** @type {Item[]} */ items) => {
-  const sum = { seats: 0, standing: 0, wheelchair: 0, bands: /** @type {Map<number | undefined, number>} */ (new Map()) };
+  const sum = {
+    seats: 0,
+    standing: 0,
+    wheelchair: 0,
+    bands: /** @type {Map<number | undefined, number>} */ (new Map()),
+  };
   for (const { seats, standing, wheelchair, bands } of items.map(countsOf)) {
     sum.seats += seats;
     sum.standing += standing;
@@ -44,7 +49,8 @@ function overlapping(items) {
       const isNear = (/** @type {Seat} */ other) => distance(seat, other) < CLEARANCE;
       let covers = false;
       for (let x = (seat.x - CLEARANCE) & ~63; x <= seat.x + CLEARANCE + 1; x += 64) {
-        for (let y = (seat.y - CLEARANCE) & ~63; y <= seat.y + CLEARANCE + 1; y += 64) covers ||= cells.get(key(x, y))?.some(isNear) ?? false;
+        for (let y = (seat.y - CLEARANCE) & ~63; y <= seat.y + CLEARANCE + 1; y += 64)
+          covers ||= cells.get(key(x, y))?.some(isNear) ?? false;
       }
       if (covers) found.push(seat);
       else if (!cells.get(key(seat.x, seat.y))?.push(seat)) cells.set(key(seat.x, seat.y), [seat]);
@@ -87,7 +93,11 @@ export function review(drawing) {
     { kind: "duplicate", seats: sections.flatMap(duplicates) },
     { kind: "overlap", seats: overlapping(drawing.items) },
     { kind: "companion", seats: sections.flat().flatMap(({ seats }) => loneCompanions(seats)) },
-    { kind: "name", seats: [], item: drawing.items.find((item) => item.kind === "standing" && names.size === names.add(folded(item.label)).size) },
+    {
+      kind: "name",
+      seats: [],
+      item: drawing.items.find((item) => item.kind === "standing" && names.size === names.add(folded(item.label)).size),
+    },
   ];
   const found = findings.filter(({ seats, item }) => seats.length || item);
   return blocks.length && !stageOf(drawing) ? [...found, { kind: "stage", seats: [] }] : found;

@@ -25,7 +25,13 @@ export async function loadHall(id, signal) {
 
 /** @param {Draft} hall @returns {Promise<{version: number}>} */
 export const storeHall = ({ id, version, organiser, drawing }) =>
-  send("PUT", hallPath(id), { name: drawing.name, version, organiser: organiser || undefined, plan: toPlan(drawing), document: drawing });
+  send("PUT", hallPath(id), {
+    name: drawing.name,
+    version,
+    organiser: organiser || undefined,
+    plan: toPlan(drawing),
+    document: drawing,
+  });
 
 export class Saving {
   #timer = 0;
@@ -82,7 +88,9 @@ export class Saving {
   }
 
   async overwrite() {
-    const current = await get(hallPath(this.hall.id)).catch((error) => (error.status === 404 ? { version: 0 } : Promise.reject(error)));
+    const current = await get(hallPath(this.hall.id)).catch((error) =>
+      error.status === 404 ? { version: 0 } : Promise.reject(error),
+    );
     await this.save({ version: current.version });
   }
 

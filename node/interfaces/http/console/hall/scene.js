@@ -40,7 +40,10 @@ export class Scene {
 
   /** Adopts the canvas's size and colours. */
   prepare() {
-    const { pen, view: { canvas, width, height } } = this;
+    const {
+      pen,
+      view: { canvas, width, height },
+    } = this;
     this.#ratio = Math.min(2, devicePixelRatio);
     Object.assign(canvas, { width: Math.ceil(width * this.#ratio), height: Math.ceil(height * this.#ratio) });
     Object.assign(pen, { textAlign: "center", textBaseline: "middle", lineCap: "round", lineJoin: "round" });
@@ -67,7 +70,8 @@ export class Scene {
     if (view.isThumbnail) return;
     this.#seatLabels(seats);
     if (SEAT_SIZE * view.scale >= ROW_LABELS_FROM) items.filter(isBlock).forEach((block) => this.#rowLabels(block));
-    for (const item of view.state.items) this.#polygon(cornersOf(layoutOf(item).frame).map(placing(item)), this.#theme.accent, 0);
+    for (const item of view.state.items)
+      this.#polygon(cornersOf(layoutOf(item).frame).map(placing(item)), this.#theme.accent, 0);
     this.#sectionNames();
     this.#selection();
   }
@@ -92,7 +96,8 @@ export class Scene {
 
   /** Sizes are whole pixels, so that zooming reuses the glyphs. @param {number} size */
   #font(size) {
-    if (Math.round(size) !== this.#fontSize) this.pen.font = `600 ${(this.#fontSize = Math.round(size))}px system-ui, sans-serif`;
+    if (Math.round(size) !== this.#fontSize)
+      this.pen.font = `600 ${(this.#fontSize = Math.round(size))}px system-ui, sans-serif`;
   }
 
   /** @param {string} text @param {Point} pixel @param {number} size @param {string} colour @param {number} [widthMax] */
@@ -125,7 +130,8 @@ export class Scene {
   /** @param {Area} picture */
   #background(picture) {
     const [{ pen, view }, { image }, { x, y }] = [this, this.#picture, this.#pixel(picture)];
-    if (picture.url !== this.#picture.url && picture.url?.startsWith("data:image/")) image.src = this.#picture.url = picture.url;
+    if (picture.url !== this.#picture.url && picture.url?.startsWith("data:image/"))
+      image.src = this.#picture.url = picture.url;
     if (!image.complete || !image.naturalWidth) return;
     pen.save();
     pen.transform(view.scale, 0, 0, view.scale, x, y);
@@ -140,9 +146,17 @@ export class Scene {
     const [{ scale, state, isThumbnail }, { outline, box }] = [this.view, layoutOf(item)];
     if (item.kind === "rows" || item.kind === "imported" || item.kind === "picture") return;
     if (item.kind === "table" && (box.right - box.left) * scale < 20) return;
-    const colour = item.kind === "standing" ? state.drawing.bands.find(({ id }) => id === item.band)?.color : item.kind !== "table" && item.color;
-    if (item.kind !== "text") this.#polygon(outline, colour || this.#theme.edge, item.kind === "shape" && !colour ? 0 : 0.25);
-    const size = clamp(scale * (item.kind === "table" ? 15 : 22), item.kind === "stage" || item.kind === "standing" ? 11 : 0, 24);
+    const colour =
+      item.kind === "standing"
+        ? state.drawing.bands.find(({ id }) => id === item.band)?.color
+        : item.kind !== "table" && item.color;
+    if (item.kind !== "text")
+      this.#polygon(outline, colour || this.#theme.edge, item.kind === "shape" && !colour ? 0 : 0.25);
+    const size = clamp(
+      scale * (item.kind === "table" ? 15 : 22),
+      item.kind === "stage" || item.kind === "standing" ? 11 : 0,
+      24,
+    );
     const at = item.kind === "shape" && item.labelAt ? placing(item)(item.labelAt) : item;
     const text = item.kind === "standing" ? `${item.label} · ${number(item.capacity ?? 0)}` : item.label;
     if (size >= 6 && !isThumbnail) this.#write(text, this.#pixel(at), size, this.#theme.text);
@@ -153,18 +167,24 @@ export class Scene {
     const [{ pen, view }, { state }, stamps, ratio] = [this, this.view, this.#stamps, this.#ratio];
     const [scale, origin, seen] = [view.scale * ratio, this.#pixel({ x: 0, y: 0 }), view.visible(PITCH)];
     const radius = Math.max(0.6, (SEAT_SIZE / 2) * scale);
-    const [disc, hollow, ghost, halo] = [ring(radius), ring(radius, radius * 0.68), ring(radius * 0.7, radius * 0.7 - ratio), ring(radius * 1.25, radius * 0.9)];
+    const [disc, hollow, ghost, halo] = [
+      ring(radius),
+      ring(radius, radius * 0.68),
+      ring(radius * 0.7, radius * 0.7 - ratio),
+      ring(radius * 1.25, radius * 0.9),
+    ];
     const colours = new Map(state.drawing.bands.map(({ id, color }) => [id, packed(color)]));
     const [grey, ink] = [packed(this.#theme.edge), packed(this.#theme.text)];
     /** @param {typeof disc} shape @param {Seat} seat @param {number} colour */
-    const stamp = (shape, seat, colour) => stamps.stamp(shape, seat.x * scale + origin.x * ratio, seat.y * scale + origin.y * ratio, colour);
+    const stamp = (shape, seat, colour) =>
+      stamps.stamp(shape, seat.x * scale + origin.x * ratio, seat.y * scale + origin.y * ratio, colour);
     const shown = [];
     stamps.clear(view.canvas);
     for (const item of items) {
       for (const seat of layoutOf(item).places) {
         if (!contains(seen, seat)) continue;
         if (!seat.removed) {
-          stamp(seat.restricted ? hollow : disc, seat, seat.blocked ? grey : colours.get(seat.band) ?? grey);
+          stamp(seat.restricted ? hollow : disc, seat, seat.blocked ? grey : (colours.get(seat.band) ?? grey));
           shown.push(seat);
         } else if (state.tool === "erase") stamp(ghost, seat, grey);
       }
@@ -187,16 +207,21 @@ export class Scene {
     let signs = 0;
     for (const seat of seats) {
       const sign = seat.type || (seat.blocked && "blocked");
-      const ink = seat.restricted || seat.blocked ? text : inks.get(seat.band) ?? text;
+      const ink = seat.restricted || seat.blocked ? text : (inks.get(seat.band) ?? text);
       if (sign && signs++ < LABELS_MAX) this.#sign(sign, this.#pixel(seat), size, ink);
-      else if (hasNumbers) this.#write(seat.number, this.#pixel(seat), size * (seat.number.length > 2 ? 0.4 : 0.5), ink);
+      else if (hasNumbers)
+        this.#write(seat.number, this.#pixel(seat), size * (seat.number.length > 2 ? 0.4 : 0.5), ink);
     }
     if (state.tool !== "aisle") return;
     for (const { seats: row } of state.drawing.items.flatMap((item) => layoutOf(item).rows)) {
       row.forEach((seat, at) => {
         const next = seat.aisle && row[at + 1];
         if (!next) return;
-        const place = placing({ x: (seat.x + next.x) / 2, y: (seat.y + next.y) / 2, angle: Math.atan2(next.y - seat.y, next.x - seat.x) / DEGREE });
+        const place = placing({
+          x: (seat.x + next.x) / 2,
+          y: (seat.y + next.y) / 2,
+          angle: Math.atan2(next.y - seat.y, next.x - seat.x) / DEGREE,
+        });
         this.#polygon(cornersOf({ left: -1, right: 1, top: -11, bottom: 11 }).map(place), accent, 1);
       });
     }
@@ -207,7 +232,10 @@ export class Scene {
     if (block.kind === "table") return;
     const [{ scale }, seen] = [this.view, this.view.visible()];
     for (const { label, seats } of layoutOf(block).rows) {
-      for (const [end, inner] of [[seats[0], seats[1]], [seats[seats.length - 1], seats[seats.length - 2]]].slice(0, seats.length)) {
+      for (const [end, inner] of [
+        [seats[0], seats[1]],
+        [seats[seats.length - 1], seats[seats.length - 2]],
+      ].slice(0, seats.length)) {
         const from = inner ?? { x: end.x + 1, y: end.y };
         const share = (PITCH * 0.95) / distance(end, from);
         const at = { x: end.x + (end.x - from.x) * share, y: end.y + (end.y - from.y) * share };
@@ -227,7 +255,10 @@ export class Scene {
       if (!overlap(box, view.visible())) continue;
       const half = pen.measureText(block.section).width / 2 + 5;
       const gap = PITCH / 2 + (12 + (half - 9) * Math.abs(Math.sin(block.angle * DEGREE))) / view.scale;
-      const before = blocks.length === 1 && block.kind === "rows" ? placing(block)({ x: 0, y: -gap }) : { x: centreOf(box).x, y: box.top - 12 / view.scale };
+      const before =
+        blocks.length === 1 && block.kind === "rows"
+          ? placing(block)({ x: 0, y: -gap })
+          : { x: centreOf(box).x, y: box.top - 12 / view.scale };
       const { x, y } = this.#pixel(size < 12 ? centreOf(box) : before);
       const plate = { left: x - half, right: x + half, top: y - 9, bottom: y + 9 };
       if (placed.some((other) => overlap(other, plate))) continue;
@@ -249,14 +280,41 @@ export class Scene {
   }
 
   #selection() {
-    const [{ state, marquee, guides: { x, y }, handles, scale }, { accent, panel }, seen] = [this.view, this.#theme, this.view.visible()];
+    const [
+      {
+        state,
+        marquee,
+        guides: { x, y },
+        handles,
+        scale,
+      },
+      { accent, panel },
+      seen,
+    ] = [this.view, this.#theme, this.view.visible()];
     if (marquee) this.#polygon(cornersOf(marquee), accent, 0.1);
-    if (x !== undefined) this.#polygon([{ x, y: seen.top }, { x, y: seen.bottom }], accent, 0);
-    if (y !== undefined) this.#polygon([{ x: seen.left, y }, { x: seen.right, y }], accent, 0);
+    if (x !== undefined)
+      this.#polygon(
+        [
+          { x, y: seen.top },
+          { x, y: seen.bottom },
+        ],
+        accent,
+        0,
+      );
+    if (y !== undefined)
+      this.#polygon(
+        [
+          { x: seen.left, y },
+          { x: seen.right, y },
+        ],
+        accent,
+        0,
+      );
     for (const { kind, at } of handles) {
       this.#knob(this.#pixel(at), SIGNS[kind] ? 9 : kind === "split" ? 3 : 5, panel);
       if (SIGNS[kind]) this.#sign(kind, this.#pixel(at), 17, accent);
     }
-    if (state.cursor && !["select", "pan"].includes(state.tool)) this.#knob(this.#pixel(state.cursor), (SEAT_SIZE / 2) * scale + 3, "transparent");
+    if (state.cursor && !["select", "pan"].includes(state.tool))
+      this.#knob(this.#pixel(state.cursor), (SEAT_SIZE / 2) * scale + 3, "transparent");
   }
 }

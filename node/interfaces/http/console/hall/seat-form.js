@@ -23,20 +23,53 @@ export function seatForm(state, fields) {
     get: () => rowOf(state.drawing.items, state.seats[0])?.label ?? "",
     set(label, gesture) {
       const block = blockOf(state.drawing, state.seats[0]);
-      if (block.kind !== "table") state.edit(replace(state.drawing, [{ ...block, rowNames: { ...block.rowNames, [state.seats[0].row]: label } }]), gesture);
+      if (block.kind !== "table")
+        state.edit(
+          replace(state.drawing, [{ ...block, rowNames: { ...block.rowNames, [state.seats[0].row]: label } }]),
+          gesture,
+        );
     },
   };
   const [isOne, { kind }] = [state.seats.length === 1, blockOf(state.drawing, state.seats[0])];
-  return group("",
-    h("h3", {}, fields.live(() => t("hall.selected", { count: state.seats.length }))),
-    isOne && pair(kind !== "table" && fields.text(t("hall.rowName"), rowName, { maxlength: 20 }), fields.text(t("hall.seatNumber"), property("number"), { maxlength: 20 })),
-    pair(bandField(state, fields, () => state.seats.map(({ band }) => band), (band) => state.edit(paint(state.drawing, state.seats, band))),
-      fields.choice(t("hall.type"), property("type", "mixed"), ["", "wheelchair", "companion"].map((type) => [type, t(`hall.seat.${type || "ordinary"}`)]))),
-    h("div", {},
+  return group(
+    "",
+    h(
+      "h3",
+      {},
+      fields.live(() => t("hall.selected", { count: state.seats.length })),
+    ),
+    isOne &&
+      pair(
+        kind !== "table" && fields.text(t("hall.rowName"), rowName, { maxlength: 20 }),
+        fields.text(t("hall.seatNumber"), property("number"), { maxlength: 20 }),
+      ),
+    pair(
+      bandField(
+        state,
+        fields,
+        () => state.seats.map(({ band }) => band),
+        (band) => state.edit(paint(state.drawing, state.seats, band)),
+      ),
+      fields.choice(
+        t("hall.type"),
+        property("type", "mixed"),
+        ["", "wheelchair", "companion"].map((type) => [type, t(`hall.seat.${type || "ordinary"}`)]),
+      ),
+    ),
+    h(
+      "div",
+      {},
       fields.check(t("hall.seat.restricted"), property("restricted")),
       fields.check(t("hall.seat.blocked"), property("blocked")),
-      kind !== "table" && fields.check(t("hall.seat.aisle"), property("aisle"))),
-    bar(isOne && kind === "imported" && button([icon("plus"), t("hall.extend")], () => state.edit(extendRow(state.drawing, state.seats[0])), "small"),
-      kind === "imported" && button(t("hall.split"), () => append(state, splitRows(state.drawing, state.seats)), "small"),
-      button([icon("trash"), t("delete")], () => deleteSelection(state), "small")));
+      kind !== "table" && fields.check(t("hall.seat.aisle"), property("aisle")),
+    ),
+    bar(
+      isOne &&
+        kind === "imported" &&
+        button([icon("plus"), t("hall.extend")], () => state.edit(extendRow(state.drawing, state.seats[0])), "small"),
+      kind === "imported" &&
+        button(t("hall.split"), () => append(state, splitRows(state.drawing, state.seats)), "small"),
+      button([icon("trash"), t("delete")], () => deleteSelection(state), "small"),
+    ),
+  );
 }

@@ -22,7 +22,8 @@ export class Stamps {
     const width = this.#width;
     const left = Math.floor(x) - (side >> 1);
     const top = Math.floor(y) - (side >> 1);
-    const mask = masks[Math.floor((y - Math.floor(y)) * phases) * phases + Math.floor((x - Math.floor(x)) * phases)] ?? masks[0];
+    const mask =
+      masks[Math.floor((y - Math.floor(y)) * phases) * phases + Math.floor((x - Math.floor(x)) * phases)] ?? masks[0];
     const rows = Math.min(side, this.#height - top);
     const columns = Math.min(side, width - left);
     for (let row = Math.max(0, -top); row < rows; row++) {
@@ -46,7 +47,9 @@ export class Stamps {
 export function ring(outer, inner = -1) {
   const [side, phases] = [2 * Math.ceil(outer) + 1, outer < 14 ? 3 : 1];
   const masks = Array.from({ length: phases * phases }, (_, phase) => {
-    const [x, y] = [phase % phases, Math.floor(phase / phases)].map((part) => (side >> 1) + (part + 0.5) / phases - 0.5);
+    const [x, y] = [phase % phases, Math.floor(phase / phases)].map(
+      (part) => (side >> 1) + (part + 0.5) / phases - 0.5,
+    );
     return new Uint8ClampedArray(side * side).map((_, at) => {
       const radius = Math.sqrt(((at % side) - x) ** 2 + (Math.floor(at / side) - y) ** 2);
       return 255 * (Math.min(outer - radius, radius - inner) + 0.5);

@@ -11,17 +11,23 @@ const [PREMIUM, STANDARD, ECONOMY] = [1, 2, 3];
 
 /** @param {Words} word @param {Item[]} items @returns {Drawing} */
 const hall = (word, items, bands = ["premium", "standard", "economy"]) => ({
-  format: FORMAT, name: "",
+  format: FORMAT,
+  name: "",
   bands: bands.map((name, at) => ({ id: at + 1, name: word(name), color: COLOURS[name === "standard" ? 1 : at] })),
   items: items.map((item, at) => ({ ...item, id: at + 1 })),
 });
 
 /** Puts a wheelchair place at both ends of some rows. @param {Drawing} drawing @param {number} item @param {number[]} rows */
 function accessible(drawing, item, rows) {
-  return rows.flatMap((row) => [[row, 0], [row, 1]]).reduce((next, [row, end]) => {
-    const { seats } = layoutOf(next.items[item]).rows[row];
-    return toggleWheelchair(next, seats[end * (seats.length - 1)]);
-  }, drawing);
+  return rows
+    .flatMap((row) => [
+      [row, 0],
+      [row, 1],
+    ])
+    .reduce((next, [row, end]) => {
+      const { seats } = layoutOf(next.items[item]).rows[row];
+      return toggleWheelchair(next, seats[end * (seats.length - 1)]);
+    }, drawing);
 }
 
 /** Returns rows that face a centre from a distance. @param {number} angle @param {number} x @param {number} y @param {Partial<Rows>} given */
@@ -35,46 +41,129 @@ export const TEMPLATES = {
   theatre(word) {
     const drawing = hall(word, [
       newArea("stage", { label: word("stage"), width: 460, height: 90 }),
-      newRows({ section: word("stalls"), band: STANDARD, y: 150, rows: 17, seats: 22, growLeft: 0.25, growRight: 0.25, curve: 24, aisles: [4, 18], lettering: "clear" }),
-      newRows({ section: word("balcony"), band: ECONOMY, y: 770, rows: 5, seats: 34, curve: 25, aisles: [10, 24], lettering: "clear" }),
+      newRows({
+        section: word("stalls"),
+        band: STANDARD,
+        y: 150,
+        rows: 17,
+        seats: 22,
+        growLeft: 0.25,
+        growRight: 0.25,
+        curve: 24,
+        aisles: [4, 18],
+        lettering: "clear",
+      }),
+      newRows({
+        section: word("balcony"),
+        band: ECONOMY,
+        y: 770,
+        rows: 5,
+        seats: 34,
+        curve: 25,
+        aisles: [10, 24],
+        lettering: "clear",
+      }),
     ]);
     const best = layoutOf(drawing.items[1]).seats.filter(({ row, column }) => row < 10 && column >= 4 && column < 18);
     return accessible(paint(drawing, best, PREMIUM), 1, [0, 16]);
   },
-  studio: (word) => accessible(hall(word, [
-    newArea("stage", { label: word("stage"), height: 70 }),
-    newRows({ section: word("stalls"), y: 110, rows: 10, seats: 16, aisles: [8] }),
-  ], ["standard"]), 1, [0]),
-  round: (word) => accessible(hall(word, [
-    newArea("stage", { label: word("stage"), shape: "ellipse", width: 200, height: 200 }),
-    ...["south", "west", "north", "east"].map((name, at) =>
-      around([0, 90, 180, -90][at], 0, 190, { section: word(name), rows: 7, seats: 8, growLeft: 0.75, growRight: 0.75, curve: 55 })),
-  ], ["standard"]), 1, [0]),
-  cabaret: (word) => hall(word, [
-    newArea("stage", { label: word("stage"), height: 80 }),
-    ...Array.from({ length: 15 }, (_, at) => newTable({
-      section: word("tables"), label: String(at + 1), band: at < 5 ? PREMIUM : STANDARD, x: ((at % 5) - 2) * 125, y: 150 + Math.floor(at / 5) * 125,
-      marks: at === 0 || at === 4 ? { 0: { 0: { type: "wheelchair" }, 1: { type: "companion" } } } : {},
-    })),
-  ], ["premium", "standard"]),
-  club: (word) => accessible(hall(word, [
-    newArea("stage", { label: word("stage"), width: 400, height: 90 }),
-    newRows({ section: word("balcony"), y: 430, rows: 4, seats: 24, aisles: [12] }),
-    newArea("standing", { label: word("floor"), band: 2, capacity: 800, y: 215, width: 620, height: 280 }),
-  ], ["seated", "standing"]), 1, [0]),
+  studio: (word) =>
+    accessible(
+      hall(
+        word,
+        [
+          newArea("stage", { label: word("stage"), height: 70 }),
+          newRows({ section: word("stalls"), y: 110, rows: 10, seats: 16, aisles: [8] }),
+        ],
+        ["standard"],
+      ),
+      1,
+      [0],
+    ),
+  round: (word) =>
+    accessible(
+      hall(
+        word,
+        [
+          newArea("stage", { label: word("stage"), shape: "ellipse", width: 200, height: 200 }),
+          ...["south", "west", "north", "east"].map((name, at) =>
+            around([0, 90, 180, -90][at], 0, 190, {
+              section: word(name),
+              rows: 7,
+              seats: 8,
+              growLeft: 0.75,
+              growRight: 0.75,
+              curve: 55,
+            }),
+          ),
+        ],
+        ["standard"],
+      ),
+      1,
+      [0],
+    ),
+  cabaret: (word) =>
+    hall(
+      word,
+      [
+        newArea("stage", { label: word("stage"), height: 80 }),
+        ...Array.from({ length: 15 }, (_, at) =>
+          newTable({
+            section: word("tables"),
+            label: String(at + 1),
+            band: at < 5 ? PREMIUM : STANDARD,
+            x: ((at % 5) - 2) * 125,
+            y: 150 + Math.floor(at / 5) * 125,
+            marks: at === 0 || at === 4 ? { 0: { 0: { type: "wheelchair" }, 1: { type: "companion" } } } : {},
+          }),
+        ),
+      ],
+      ["premium", "standard"],
+    ),
+  club: (word) =>
+    accessible(
+      hall(
+        word,
+        [
+          newArea("stage", { label: word("stage"), width: 400, height: 90 }),
+          newRows({ section: word("balcony"), y: 430, rows: 4, seats: 24, aisles: [12] }),
+          newArea("standing", { label: word("floor"), band: 2, capacity: 800, y: 215, width: 620, height: 280 }),
+        ],
+        ["seated", "standing"],
+      ),
+      1,
+      [0],
+    ),
   arena(word) {
     const stands = [0, 90, 180, -90].flatMap((angle, side) => {
       const [count, depth] = side % 2 ? [3, 1925] : [5, 1155];
       const stand = { rows: 34, lettering: "numbers" };
       const straight = Array.from({ length: count }, (_, at) =>
-        around(angle, ((count - 1) / 2 - at) * 770, depth + 300, { ...stand, seats: 28, band: side % 2 ? STANDARD : PREMIUM }));
-      const corner = { ...stand, seats: 12, growLeft: 0.75, growRight: 0.75, curve: 57, band: ECONOMY, angle: angle === 180 ? -135 : angle + 45 };
+        around(angle, ((count - 1) / 2 - at) * 770, depth + 300, {
+          ...stand,
+          seats: 28,
+          band: side % 2 ? STANDARD : PREMIUM,
+        }),
+      );
+      const corner = {
+        ...stand,
+        seats: 12,
+        growLeft: 0.75,
+        growRight: 0.75,
+        curve: 57,
+        band: ECONOMY,
+        angle: angle === 180 ? -135 : angle + 45,
+      };
       return [...straight, around(angle, -count * 385 - 212, depth + 212, corner)];
     });
-    return accessible(hall(word, [
-      newArea("stage", { label: word("pitch"), width: 3600, height: 2200 }),
-      ...stands.map((stand, at) => ({ ...stand, section: `${word("block")} ${at + 1}` })),
-    ]), 3, [0, 33]);
+    return accessible(
+      hall(word, [
+        newArea("stage", { label: word("pitch"), width: 3600, height: 2200 }),
+        ...stands.map((stand, at) => ({ ...stand, section: `${word("block")} ${at + 1}` })),
+      ]),
+      3,
+      [0, 33],
+    );
   },
   empty: (word) => hall(word, [newArea("stage", { label: word("stage"), height: 80 })], ["standard"]),
 };

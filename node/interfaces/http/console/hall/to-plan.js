@@ -19,8 +19,14 @@ const reversed = (seats) => seats.map((seat, at) => ({ ...seat, aisle: seats[at 
 function joined([first, ...rest]) {
   let row = first;
   while (rest.length) {
-    const ways = rest.flatMap((part, at) => [part, reversed(part)].flatMap((seats) => [[row, seats], [seats, row]])
-      .map(([head, tail]) => ({ at, head, tail, gap: distance(head[head.length - 1], tail[0]) })));
+    const ways = rest.flatMap((part, at) =>
+      [part, reversed(part)]
+        .flatMap((seats) => [
+          [row, seats],
+          [seats, row],
+        ])
+        .map(([head, tail]) => ({ at, head, tail, gap: distance(head[head.length - 1], tail[0]) })),
+    );
     const { at, head, tail, gap } = ways.reduce((best, way) => (way.gap < best.gap ? way : best));
     row = [...head.with(-1, { ...head[head.length - 1], aisle: gap > PITCH * ADJACENT }), ...tail];
     rest.splice(at, 1);
@@ -31,7 +37,10 @@ function joined([first, ...rest]) {
 /** A row has two ends, but a table has none. Cuts it where no party can sit across anyway. @param {Seat[]} seats */
 function opened(seats) {
   const kinds = seats.map(({ band, type, blocked }) => `${band} ${!type} ${blocked}`);
-  const start = Math.max(0, kinds.findIndex((kind, at) => kind !== kinds.at(at - 1)));
+  const start = Math.max(
+    0,
+    kinds.findIndex((kind, at) => kind !== kinds.at(at - 1)),
+  );
   return [...seats.slice(start), ...seats.slice(0, start)];
 }
 
@@ -46,7 +55,8 @@ export function rowsOf(blocks) {
     for (const { label, kept, seats } of layoutOf(block).rows.filter((row) => row.seats.length)) {
       const parts = block.kind === "table" ? undefined : byLabel.get(folded(label));
       const taken = new Set(parts?.flat().map(({ number }) => number));
-      if (parts?.every(([{ item }]) => item !== block.id) && !seats.some(({ number }) => taken.has(number))) parts.push(seats);
+      if (parts?.every(([{ item }]) => item !== block.id) && !seats.some(({ number }) => taken.has(number)))
+        parts.push(seats);
       else {
         const row = { label, kept, parts: [block.kind === "table" ? opened(seats) : seats] };
         rows.push(row);
@@ -61,7 +71,8 @@ export function rowsOf(blocks) {
 export function sectionsOf({ items }) {
   /** @type {Map<string, Block[]>} */
   const sections = new Map();
-  for (const block of items.filter(isBlock)) sections.set(folded(block.section), [...(sections.get(folded(block.section)) ?? []), block]);
+  for (const block of items.filter(isBlock))
+    sections.set(folded(block.section), [...(sections.get(folded(block.section)) ?? []), block]);
   return [...sections.values()];
 }
 
@@ -72,11 +83,17 @@ function planArea(area, position) {
   // A rectangle is placed by its corner.
   const anchor = shape === "rectangle" ? { x: -width / 2, y: -height / 2 } : ORIGIN;
   return {
-    ...area.kept, shape, position: position(placing(area)(anchor)), rotation: area.angle, color: area.color,
+    ...area.kept,
+    shape,
+    position: position(placing(area)(anchor)),
+    rotation: area.angle,
+    color: area.color,
     text: { text: area.label, position: { x: labelAt.x - anchor.x, y: labelAt.y - anchor.y } },
     ...(shape === "rectangle" && { rectangle: { width, height } }),
     ...(shape === "ellipse" && { ellipse: { radius: { x: width / 2, y: height / 2 } } }),
-    ...(shape === "polygon" && { polygon: { points: outlineOf(area).map(({ x, y }) => ({ x: rounded(x), y: rounded(y) })) } }),
+    ...(shape === "polygon" && {
+      polygon: { points: outlineOf(area).map(({ x, y }) => ({ x: rounded(x), y: rounded(y) })) },
+    }),
     ...(kind === "stage" && { stage: true, color: area.color ?? GREY }),
   };
 }
@@ -112,24 +129,53 @@ export function toPlan(drawing) {
   /** @param {Partial<Seat>} seat */
   function category({ band, type, restricted, blocked }) {
     const { name, used } = bandOf(band);
-    const full = type || restricted || blocked ? `${name} [${[type, restricted && "restricted view", blocked && "blocked"].filter(Boolean).join(", ")}]` : name;
+    const full =
+      type || restricted || blocked
+        ? `${name} [${[type, restricted && "restricted view", blocked && "blocked"].filter(Boolean).join(", ")}]`
+        : name;
     used.add(name).add(full);
     return full;
   }
   /** @param {Seat} seat @param {number} at */
-  const planSeat = (seat, at) => Object.assign(unique(seat.kept, `s${seat.item}.${seat.row}.${seat.column}`), {
-    seat_number: seat.number, position: position(seat), category: category(seat), aisle_after: seat.aisle || (at ? undefined : false),
-  });
+  const planSeat = (seat, at) =>
+    Object.assign(unique(seat.kept, `s${seat.item}.${seat.row}.${seat.column}`), {
+      seat_number: seat.number,
+      position: position(seat),
+      category: category(seat),
+      aisle_after: seat.aisle || (at ? undefined : false),
+    });
   const zones = sectionsOf(drawing).map((blocks) => ({
-    ...unique(blocks.find((block) => block.kind === "imported")?.kept), name: blocks[0].section, position: ORIGIN, areas: [],
-    rows: rowsOf(blocks).map(({ label, kept, seats }) => ({ ...unique(kept), row_number: label, position: ORIGIN, seats: seats.map(planSeat) })),
+    ...unique(blocks.find((block) => block.kind === "imported")?.kept),
+    name: blocks[0].section,
+    position: ORIGIN,
+    areas: [],
+    rows: rowsOf(blocks).map(({ label, kept, seats }) => ({
+      ...unique(kept),
+      row_number: label,
+      position: ORIGIN,
+      seats: seats.map(planSeat),
+    })),
   }));
   const figures = items.flatMap((item) => {
     if (item.kind !== "standing") return isBlock(item) ? [] : item;
-    return { ...item, label: `${item.label} [standing ${item.capacity}: ${category({ band: item.band })}]`, color: bandOf(item.band).color };
+    return {
+      ...item,
+      label: `${item.label} [standing ${item.capacity}: ${category({ band: item.band })}]`,
+      color: bandOf(item.band).color,
+    };
   });
-  const tables = items.filter((item) => item.kind === "table")
-    .map((table) => newArea("shape", { ...tableTop(table), x: table.x, y: table.y, angle: table.angle, label: table.label, color: GREY }));
+  const tables = items
+    .filter((item) => item.kind === "table")
+    .map((table) =>
+      newArea("shape", {
+        ...tableTop(table),
+        x: table.x,
+        y: table.y,
+        angle: table.angle,
+        label: table.label,
+        color: GREY,
+      }),
+    );
   const areas = [...figures, ...tables].map((area) => planArea({ ...area, kept: unique(area.kept) }, position));
   return {
     name: drawing.name,

@@ -19,7 +19,10 @@ import { TOOLS, append } from "./tools.js";
 const [PICTURE_SIDE_MAX, PICTURE_BYTES_WANTED] = [2000, 500_000];
 
 /** @param {State} state */
-const nextSection = ({ drawing, band }) => ({ band, section: unusedName(t("hall.word.section"), sectionNames(drawing.items)) });
+const nextSection = ({ drawing, band }) => ({
+  band,
+  section: unusedName(t("hall.word.section"), sectionNames(drawing.items)),
+});
 
 /** @type {Record<string, (state: State) => Item>} */
 const NEW_ITEMS = {
@@ -46,7 +49,13 @@ async function addPicture(view, file) {
   const box = boxAround(view.state.drawing.items, 50);
   const width = Math.max(1000, Math.round(box.right - box.left));
   const height = (width * size.height) / size.width;
-  append(view.state, add(view.state.drawing, newArea("picture", { url, opacity: 50, width, height, x: centreOf(box).x, y: box.top + height / 2 })));
+  append(
+    view.state,
+    add(
+      view.state.drawing,
+      newArea("picture", { url, opacity: 50, width, height, x: centreOf(box).x, y: box.top + height / 2 }),
+    ),
+  );
   view.fit();
 }
 
@@ -55,7 +64,8 @@ export function addButtons(view) {
   const { state } = view;
   const file = h("input", { type: "file", accept: "image/*", hidden: true });
   file.onchange = async () => {
-    if (file.files?.[0]) await addPicture(view, file.files[0]).catch((error) => tell(t("hall.kind.picture"), problemBox(error, null)));
+    if (file.files?.[0])
+      await addPicture(view, file.files[0]).catch((error) => tell(t("hall.kind.picture"), problemBox(error, null)));
     file.value = "";
   };
   /** @param {string} name */
@@ -66,22 +76,43 @@ export function addButtons(view) {
     else if (name === "picture") return file.click();
     else {
       const item = distinct(drawing, NEW_ITEMS[name](state));
-      append(state, add(drawing, name === "stage" ? { ...beside(drawing, item, SIDES.behind), angle: 0 } : beside(drawing, item, SIDES.front)));
+      append(
+        state,
+        add(
+          drawing,
+          name === "stage" ? { ...beside(drawing, item, SIDES.behind), angle: 0 } : beside(drawing, item, SIDES.front),
+        ),
+      );
     }
     view.reveal(boxAround(state.items, 30));
     view.canvas.focus({ preventScroll: true });
   }
-  return h("div", { class: "hall-add", role: "group", "aria-label": t("add") }, h("b", { "aria-hidden": "true" }, t("add")), file,
-    [...Object.keys(NEW_ITEMS), "picture"].map((name) => button([icon(Reflect.get(ICONS, name) ?? name), t(`hall.kind.${name}`)], () => insert(name), "ghost")));
+  return h(
+    "div",
+    { class: "hall-add", role: "group", "aria-label": t("add") },
+    h("b", { "aria-hidden": "true" }, t("add")),
+    file,
+    [...Object.keys(NEW_ITEMS), "picture"].map((name) =>
+      button([icon(Reflect.get(ICONS, name) ?? name), t(`hall.kind.${name}`)], () => insert(name), "ghost"),
+    ),
+  );
 }
 
 /** @param {View} view @param {import("./fields.js").Fields} fields */
 export function toolButtons({ state, canvas }, fields) {
   fields.watch(() => (canvas.dataset.tool = state.tool));
-  return h("div", { class: "hall-tools", role: "group", "aria-label": t("hall.tools") }, Object.entries(TOOLS).map(([name, tool]) => {
-    const element = button([icon(tool.icon), t(`hall.tool.${name}`)], () => (state.use(name), canvas.focus({ preventScroll: true })), "ghost");
-    element.title = `${t(`hall.tool.${name}`)} (${tool.key})`;
-    fields.watch(() => (element.ariaPressed = String(state.tool === name)));
-    return element;
-  }));
+  return h(
+    "div",
+    { class: "hall-tools", role: "group", "aria-label": t("hall.tools") },
+    Object.entries(TOOLS).map(([name, tool]) => {
+      const element = button(
+        [icon(tool.icon), t(`hall.tool.${name}`)],
+        () => (state.use(name), canvas.focus({ preventScroll: true })),
+        "ghost",
+      );
+      element.title = `${t(`hall.tool.${name}`)} (${tool.key})`;
+      fields.watch(() => (element.ariaPressed = String(state.tool === name)));
+      return element;
+    }),
+  );
 }

@@ -19,7 +19,8 @@ export const TOOLS = {
 };
 
 /** @param {State} state @param {Seat[]} seats */
-export const wholeRows = ({ drawing }, seats) => [...new Set(seats.map((seat) => rowOf(drawing.items, seat)))].flatMap((row) => row?.places ?? []);
+export const wholeRows = ({ drawing }, seats) =>
+  [...new Set(seats.map((seat) => rowOf(drawing.items, seat)))].flatMap((row) => row?.places ?? []);
 
 /** Starts one use of the current tool, which is one step to undo. Returns the function that applies it to seats.
  * @param {State} state @param {Seat} [first] Starting on a removed seat restores seats, and on a selected one deselects them. */
@@ -30,7 +31,15 @@ export function stroke(state, first) {
     const { drawing, tool } = state;
     const places = state.reach === "row" ? wholeRows(state, given) : resolve(drawing.items, given);
     const seats = places.filter(({ removed }) => !removed);
-    if (tool === "erase") state.edit(mark(drawing, places.filter(({ removed }) => removed === isInverse), { removed: !isInverse }), apply);
+    if (tool === "erase")
+      state.edit(
+        mark(
+          drawing,
+          places.filter(({ removed }) => removed === isInverse),
+          { removed: !isInverse },
+        ),
+        apply,
+      );
     if (!seats.length) return;
     if (tool === "paint") state.edit(paint(drawing, seats, state.band), apply);
     if (tool === "wheelchair") state.edit(toggleWheelchair(drawing, seats[0], state.withCompanion));
@@ -52,5 +61,7 @@ export function append(state, drawing) {
 
 /** @param {State} state */
 export function deleteSelection(state) {
-  state.edit(state.items.length ? remove(state.drawing, state.items) : mark(state.drawing, state.seats, { removed: true }));
+  state.edit(
+    state.items.length ? remove(state.drawing, state.items) : mark(state.drawing, state.seats, { removed: true }),
+  );
 }

@@ -56,7 +56,10 @@ export class View {
 
   /** @param {Point} pixel */
   toHall({ x, y }) {
-    return { x: this.centre.x + (x - this.width / 2) / this.scale, y: this.centre.y + (y - this.height / 2) / this.scale };
+    return {
+      x: this.centre.x + (x - this.width / 2) / this.scale,
+      y: this.centre.y + (y - this.height / 2) / this.scale,
+    };
   }
 
   visible(margin = 0) {
@@ -71,7 +74,11 @@ export class View {
   fit(part) {
     const box = part ?? boxAround(this.state.drawing.items, PITCH);
     const margin = this.isThumbnail ? 12 : 36;
-    this.scale = clamp(Math.min((this.width - margin) / (box.right - box.left), (this.height - margin) / (box.bottom - box.top)), SCALE_MIN, this.isThumbnail ? 0.4 : SCALE_FITTED_MAX);
+    this.scale = clamp(
+      Math.min((this.width - margin) / (box.right - box.left), (this.height - margin) / (box.bottom - box.top)),
+      SCALE_MIN,
+      this.isThumbnail ? 0.4 : SCALE_FITTED_MAX,
+    );
     this.centre = centreOf(box);
     this.#isFitted = !part;
     this.repaint();
@@ -82,8 +89,12 @@ export class View {
     const seen = this.visible();
     if (cornersOf(box).every((corner) => contains(seen, corner))) return;
     if (this.#isFitted) return this.fit();
-    const needed = (/** @type {number} */ low, /** @type {number} */ high) => clamp(0, Math.min(low, high), Math.max(low, high)) * this.scale;
-    this.pan(needed(seen.left - box.left, seen.right - box.right), needed(seen.top - box.top, seen.bottom - box.bottom));
+    const needed = (/** @type {number} */ low, /** @type {number} */ high) =>
+      clamp(0, Math.min(low, high), Math.max(low, high)) * this.scale;
+    this.pan(
+      needed(seen.left - box.left, seen.right - box.right),
+      needed(seen.top - box.top, seen.bottom - box.bottom),
+    );
   }
 
   /** @param {number} right @param {number} down In CSS pixels. */

@@ -29,7 +29,8 @@ export function importDialog(page, kind, query) {
   const post = (path) => (file, chosen) => send("POST", withQuery(path, { kind, ...chosen }), file);
   const isTemporary = page.event.test_mode && !["house-seats", "promo-codes"].includes(kind);
   open({
-    kind, query,
+    kind,
+    query,
     warning: isTemporary && callout("warn", t("import.test_mode")),
     check: post(`${page.path}/imports/check`),
     commit: post(`${page.path}/imports`),
@@ -39,11 +40,15 @@ export function importDialog(page, kind, query) {
 
 /** Turns a list of seats into a plan. @param {(plan: any) => unknown} use @param {File} [chosen] */
 export function importSeatList(use, chosen) {
-  open({
-    kind: "seats",
-    check: (file, query) => send("POST", withQuery("/v1/plans/seat-list", { name: file.name.replace(/\.\w+$/, ""), ...query }), file),
-    done: (report) => use(report.plan),
-  }, chosen);
+  open(
+    {
+      kind: "seats",
+      check: (file, query) =>
+        send("POST", withQuery("/v1/plans/seat-list", { name: file.name.replace(/\.\w+$/, ""), ...query }), file),
+      done: (report) => use(report.plan),
+    },
+    chosen,
+  );
 }
 
 /** @param {Job} job @param {File} [first] */
@@ -51,13 +56,38 @@ function open(job, first) {
   const { kind } = job;
   const [body, outcome, buttons] = [h("div", { class: "stack" }), h("div"), bar()];
   const status = h("span", { role: "status", class: "quiet grow" });
-  const picker = h("input", { type: "file", class: "unseen", accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods", onchange: () => choose(picker.files?.[0]) });
+  const picker = h("input", {
+    type: "file",
+    class: "unseen",
+    accept: ".csv,.tsv,.txt,.xlsx,.xls,.ods",
+    onchange: () => choose(picker.files?.[0]),
+  });
   const caption = h("span", {}, h("strong", {}, t("import.choose")), h("small", {}, t("import.formats")));
-  const example = button([icon("download"), t("import.example")], () => saveFile(`${kind}.csv`, new Blob([`\ufeff${t(`import.${kind}.example`)}\n`])), "ghost small");
-  const fields = h("fieldset", { class: "stack" }, quiet(t(`import.${kind}.about`)), job.warning, h("label", { class: "import-file" }, icon("upload"), caption, picker), fill(body, bar(example)));
+  const example = button(
+    [icon("download"), t("import.example")],
+    () => saveFile(`${kind}.csv`, new Blob([`\ufeff${t(`import.${kind}.example`)}\n`])),
+    "ghost small",
+  );
+  const fields = h(
+    "fieldset",
+    { class: "stack" },
+    quiet(t(`import.${kind}.about`)),
+    job.warning,
+    h("label", { class: "import-file" }, icon("upload"), caption, picker),
+    fill(body, bar(example)),
+  );
   /** @param {DragEvent} event */
-  const drop = (event) => (event.preventDefault(), event.type === "drop" && !fields.disabled && choose(event.dataTransfer?.files[0]));
-  const root = h("div", { class: "stack import", ondragover: drop, ondrop: drop }, fields, outcome, h("div", { class: "bar import-foot" }, buttons, status));
+  const drop = (event) => (
+    event.preventDefault(),
+    event.type === "drop" && !fields.disabled && choose(event.dataTransfer?.files[0])
+  );
+  const root = h(
+    "div",
+    { class: "stack import", ondragover: drop, ondrop: drop },
+    fields,
+    outcome,
+    h("div", { class: "bar import-foot" }, buttons, status),
+  );
   const close = () => root.closest("dialog")?.close();
   const cancel = button(t("cancel"), close);
   /** @type {File} */
@@ -92,7 +122,8 @@ function open(job, first) {
     const headings = (report) => String(report?.columns.map((column) => column.heading));
     const mine = turn + 1;
     const after = await change({});
-    if (isMapped && turn === mine && headings(after) !== headings(before)) await change({ sheet: null, header_row: null, columns: null });
+    if (isMapped && turn === mine && headings(after) !== headings(before))
+      await change({ sheet: null, header_row: null, columns: null });
   }
 
   /** Checks the file, once no import is in progress. @param {() => boolean} isWanted */
@@ -101,7 +132,8 @@ function open(job, first) {
       try {
         return await job.check(file, query);
       } catch (error) {
-        if (!(error instanceof Problem && error.reason === "IMPORT_UNDER_WAY" && root.isConnected && isWanted())) throw error;
+        if (!(error instanceof Problem && error.reason === "IMPORT_UNDER_WAY" && root.isConnected && isWanted()))
+          throw error;
         status.textContent = t("import.waiting");
         await new Promise((resume) => setTimeout(resume, RETRY_MS));
       }
@@ -135,12 +167,16 @@ function open(job, first) {
   /** @param {Api["ImportReport"]} report */
   function show(report) {
     const focused = body.contains(document.activeElement) && document.activeElement?.getAttribute("name");
-    const [{ added: count, error_count: errors }, isReady] = [report, !report.error_count && Boolean(report.added || report.plan)];
+    const [{ added: count, error_count: errors }, isReady] = [
+      report,
+      !report.error_count && Boolean(report.added || report.plan),
+    ];
     shown = report;
     root.classList.add("wide");
     fill(body, findings(report, kind), options(report, kind, query, change), mapping(report, change));
     if (focused) /** @type {HTMLElement | null} */ (body.querySelector(`[name="${focused}"]`))?.focus();
-    const label = isReady && count ? t("import.go.count", { what: t(`import.${kind}.count`, { count }) }) : t("import.go");
+    const label =
+      isReady && count ? t("import.go.count", { what: t(`import.${kind}.count`, { count }) }) : t("import.go");
     fill(buttons, h("button", { class: "primary", disabled: !isReady, onclick: () => commit(report) }, label), cancel);
     status.textContent = t(errors ? "import.blocked" : isReady ? "import.ready" : "import.nothing");
   }
@@ -167,13 +203,20 @@ function open(job, first) {
         status.textContent = t("import.overtaken");
         return root.scrollIntoView();
       }
-      fail(isOpen ? new Problem({ reason: after ? "IMPORT_ABORTED" : "UNKNOWN_OUTCOME" }) : error, () => commit(report, isOpen), true);
+      fail(
+        isOpen ? new Problem({ reason: after ? "IMPORT_ABORTED" : "UNKNOWN_OUTCOME" }) : error,
+        () => commit(report, isOpen),
+        true,
+      );
     }
   }
 
   /** @param {Api["ImportReport"]} report */
   function finish(report) {
-    const [what, end] = [t(`import.${kind}.count`, { count: report.added }), button(t("import.finish"), close, "primary")];
+    const [what, end] = [
+      t(`import.${kind}.count`, { count: report.added }),
+      button(t("import.finish"), close, "primary"),
+    ];
     if (!root.isConnected) return notify(t("import.done", { what }));
     root.classList.remove("wide");
     fill(root, h("div", { role: "alert" }, empty("check", t("import.done", { what }), t(`import.${kind}.done`), end)));

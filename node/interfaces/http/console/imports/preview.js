@@ -8,7 +8,8 @@ import { dated, decimal, detail, number, t } from "../text.js";
 /** @typedef {(changes: Query) => unknown} Change */
 
 /** Returns a column's name in a spreadsheet. @param {number} column @returns {string} */
-const letters = (column) => (column ? letters(Math.floor((column - 1) / 26)) + String.fromCharCode(65 + ((column - 1) % 26)) : "");
+const letters = (column) =>
+  column ? letters(Math.floor((column - 1) / 26)) + String.fromCharCode(65 + ((column - 1) % 26)) : "";
 
 /** @param {Event} event */
 const control = (event) => /** @type {HTMLInputElement} */ (event.target);
@@ -21,18 +22,40 @@ export function findings(report, kind) {
   const item = (error) => {
     const column = report.fields.find(({ name }) => name === error.field)?.column;
     const place = t(column ? "import.cell" : "import.row", { row: String(error.row), column: letters(column ?? 0) });
-    return h("li", {}, h("strong", {}, place), h("p", {}, detail(error.message).replace(/^[a-z]/, (first) => first.toUpperCase())));
+    return h(
+      "li",
+      {},
+      h("strong", {}, place),
+      h(
+        "p",
+        {},
+        detail(error.message).replace(/^[a-z]/, (first) => first.toUpperCase()),
+      ),
+    );
   };
-  const tiles = [{ label: t("import.rows"), value: number(report.rows) }, { label: t(`import.${kind}.added`), value: number(report.added) }];
+  const tiles = [
+    { label: t("import.rows"), value: number(report.rows) },
+    { label: t(`import.${kind}.added`), value: number(report.added) },
+  ];
   if (report.existing) tiles.push({ label: t("import.existing"), value: number(report.existing) });
   if (report.value) tiles.push({ label: t("import.value"), value: decimal(report.value, report.currency) });
   return [
-    count === 0 ? stats(tiles) : [
-      callout("bad", h("strong", {}, t("import.errors", { count })), h("p", {}, t("import.errors.hint"))),
-      h("ul", { class: "import-errors", tabindex: 0, "aria-label": t("import.errors", { count }) }, errors.map(item),
-        count > errors.length && h("li", {}, t("import.errors.more", { count: count - errors.length }))),
-    ],
-    report.notes.length > 0 && callout("info", report.notes.map((note) => h("p", {}, detail(note)))),
+    count === 0
+      ? stats(tiles)
+      : [
+          callout("bad", h("strong", {}, t("import.errors", { count })), h("p", {}, t("import.errors.hint"))),
+          h(
+            "ul",
+            { class: "import-errors", tabindex: 0, "aria-label": t("import.errors", { count }) },
+            errors.map(item),
+            count > errors.length && h("li", {}, t("import.errors.more", { count: count - errors.length })),
+          ),
+        ],
+    report.notes.length > 0 &&
+      callout(
+        "info",
+        report.notes.map((note) => h("p", {}, detail(note))),
+      ),
   ];
 }
 
@@ -40,25 +63,60 @@ export function findings(report, kind) {
 export function options(report, kind, query, change) {
   /** @param {string} name @param {string[][]} all @param {unknown} chosen @param {(value: string) => Query} changes */
   const choice = (name, all, chosen, changes) =>
-    field(t(`import.option.${name}`), select({ name, onchange: (/** @type {Event} */ event) => change(changes(control(event).value)) }, all, chosen));
+    field(
+      t(`import.option.${name}`),
+      select({ name, onchange: (/** @type {Event} */ event) => change(changes(control(event).value)) }, all, chosen),
+    );
   /** @param {string} name */
-  const flag = (name) => h("label", { class: "check" },
-    h("input", { type: "checkbox", name, checked: Boolean(query[name]), onchange: (/** @type {Event} */ event) => change({ [name]: control(event).checked }) }),
-    t(`import.option.${name}`));
+  const flag = (name) =>
+    h(
+      "label",
+      { class: "check" },
+      h("input", {
+        type: "checkbox",
+        name,
+        checked: Boolean(query[name]),
+        onchange: (/** @type {Event} */ event) => change({ [name]: control(event).checked }),
+      }),
+      t(`import.option.${name}`),
+    );
   const [unset, targets, last] = [["", t("import.unset")], report.code_targets, Math.max(report.header_row, 20)];
   const target = targets.findIndex(({ option, id }) => targets.length === 1 || query[option] === id);
-  const headers = Array.from({ length: Math.min(last, 1000) + 1 }, (_, row) => [String(row), row ? t("import.row", { row }) : t("import.no_header")]);
+  const headers = Array.from({ length: Math.min(last, 1000) + 1 }, (_, row) => [
+    String(row),
+    row ? t("import.row", { row }) : t("import.no_header"),
+  ]);
   return [
     report.performances.length > 1 && performances(report.performances, change),
-    h("div", { class: "import-options" },
-      targets.length > 0 && choice("target", [unset, ...targets.map(({ id }, at) => [String(at), id])], target,
-        (at) => ({ rule: null, ticket_type: null, ...(at ? { [targets[Number(at)].option]: targets[Number(at)].id } : {}) })),
+    h(
+      "div",
+      { class: "import-options" },
+      targets.length > 0 &&
+        choice("target", [unset, ...targets.map(({ id }, at) => [String(at), id])], target, (at) => ({
+          rule: null,
+          ticket_type: null,
+          ...(at ? { [targets[Number(at)].option]: targets[Number(at)].id } : {}),
+        })),
       Boolean(report.has_ambiguous_dates || query.date_order) &&
-        choice("date_order", [unset, ...["day-first", "month-first"].map((order) => [order, t(`import.${order}`)])], query.date_order, (date_order) => ({ date_order })),
-      report.sheets.length > 1 && choice("sheet", report.sheets.map((name) => [name, name]), report.sheet, (sheet) => ({ sheet, header_row: null, columns: null })),
-      choice("header_row", headers, report.header_row, (header_row) => ({ header_row, columns: null }))),
+        choice(
+          "date_order",
+          [unset, ...["day-first", "month-first"].map((order) => [order, t(`import.${order}`)])],
+          query.date_order,
+          (date_order) => ({ date_order }),
+        ),
+      report.sheets.length > 1 &&
+        choice(
+          "sheet",
+          report.sheets.map((name) => [name, name]),
+          report.sheet,
+          (sheet) => ({ sheet, header_row: null, columns: null }),
+        ),
+      choice("header_row", headers, report.header_row, (header_row) => ({ header_row, columns: null })),
+    ),
     report.has_other_dates && flag("skip_other_dates"),
-    kind !== "season-tickets" && report.fields.some(({ name, column }) => name === "email" && column) && flag("send_tickets"),
+    kind !== "season-tickets" &&
+      report.fields.some(({ name, column }) => name === "email" && column) &&
+      flag("send_tickets"),
   ];
 }
 
@@ -67,12 +125,33 @@ function performances(all, change) {
   // An empty value would select the default.
   const changed = () => change({ events: `${boxes.filter((box) => box.checked).map((box) => box.value)},` });
   /** @type {HTMLInputElement[]} */
-  const boxes = all.map(({ event_id, is_selected }) => h("input", { type: "checkbox", name: `event-${event_id}`, value: event_id, checked: is_selected, onchange: changed }));
+  const boxes = all.map(({ event_id, is_selected }) =>
+    h("input", {
+      type: "checkbox",
+      name: `event-${event_id}`,
+      value: event_id,
+      checked: is_selected,
+      onchange: changed,
+    }),
+  );
   /** @param {Event} event */
   const toggle = (event) => (boxes.forEach((box) => (box.checked = control(event).checked)), changed());
-  return h("fieldset", {}, h("legend", {}, t("import.performances")),
-    h("label", { class: "check" }, h("input", { type: "checkbox", name: "events", checked: all.every((one) => one.is_selected), onchange: toggle }), t("import.performances.all")),
-    h("div", { class: "import-dates" }, all.map((one, at) => h("label", { class: "check" }, boxes[at], dated(one.name, one.starts_at_local)))));
+  return h(
+    "fieldset",
+    {},
+    h("legend", {}, t("import.performances")),
+    h(
+      "label",
+      { class: "check" },
+      h("input", { type: "checkbox", name: "events", checked: all.every((one) => one.is_selected), onchange: toggle }),
+      t("import.performances.all"),
+    ),
+    h(
+      "div",
+      { class: "import-dates" },
+      all.map((one, at) => h("label", { class: "check" }, boxes[at], dated(one.name, one.starts_at_local))),
+    ),
+  );
 }
 
 /** @param {Api["ImportReport"]} report @param {Change} change */
@@ -81,20 +160,62 @@ export function mapping({ columns, fields, sample_rows }, change) {
   const titles = columns.map((column) => column.heading || t("import.column", { column: letters(column.number) }));
   /** @type {HTMLSelectElement[]} */
   const choices = columns.map((column, at) =>
-    select({ name: `column-${column.number}`, "aria-label": t("import.column.as", { column: titles[at] }), onchange: () => chosen(choices[at]) },
-      names, fields.find((one) => one.column === column.number)?.name ?? ""));
+    select(
+      {
+        name: `column-${column.number}`,
+        "aria-label": t("import.column.as", { column: titles[at] }),
+        onchange: () => chosen(choices[at]),
+      },
+      names,
+      fields.find((one) => one.column === column.number)?.name ?? "",
+    ),
+  );
 
   /** @param {HTMLSelectElement} changed */
   function chosen(changed) {
     for (const other of choices) if (other !== changed && other.value === changed.value) other.value = "";
-    change({ columns: fields.map(({ name }) => `${name}:${columns[choices.findIndex((one) => one.value === name)]?.number ?? 0}`).join(",") });
+    change({
+      columns: fields
+        .map(({ name }) => `${name}:${columns[choices.findIndex((one) => one.value === name)]?.number ?? 0}`)
+        .join(","),
+    });
   }
   /** @param {number} at */
   const look = (at) => (choices[at].value ? null : "quiet");
-  return h("div", {}, h("h3", {}, t("import.mapping")), quiet(t("import.mapping.hint")),
-    h("div", { class: "import-sheet", role: "group", "aria-label": t("import.mapping"), tabindex: 0 },
-      h("table", {},
-        h("thead", {}, h("tr", {}, h("td"), titles.map((title, at) => h("th", { scope: "col", class: look(at) }, h("span", {}, title), choices[at])))),
-        h("tbody", {}, sample_rows.map((row, index) =>
-          h("tr", {}, h("th", { scope: "row" }, row), columns.map((column, at) => h("td", { class: look(at) }, column.sample[index]))))))));
+  return h(
+    "div",
+    {},
+    h("h3", {}, t("import.mapping")),
+    quiet(t("import.mapping.hint")),
+    h(
+      "div",
+      { class: "import-sheet", role: "group", "aria-label": t("import.mapping"), tabindex: 0 },
+      h(
+        "table",
+        {},
+        h(
+          "thead",
+          {},
+          h(
+            "tr",
+            {},
+            h("td"),
+            titles.map((title, at) => h("th", { scope: "col", class: look(at) }, h("span", {}, title), choices[at])),
+          ),
+        ),
+        h(
+          "tbody",
+          {},
+          sample_rows.map((row, index) =>
+            h(
+              "tr",
+              {},
+              h("th", { scope: "row" }, row),
+              columns.map((column, at) => h("td", { class: look(at) }, column.sample[index])),
+            ),
+          ),
+        ),
+      ),
+    ),
+  );
 }

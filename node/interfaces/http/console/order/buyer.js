@@ -8,7 +8,8 @@ import { icon } from "../icons.js";
 import { t } from "../text.js";
 
 /** Passes over a date of a season ticket that was cancelled or that the clerk cannot see. @param {{reason: string}} error */
-const unlessGone = (error) => (["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error));
+const unlessGone = (error) =>
+  ["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error);
 
 /** @param {OrderView} view */
 async function edit({ page, path, order }) {
@@ -17,30 +18,60 @@ async function edit({ page, path, order }) {
   /** @type {Api["OrderContact"]} */
   const { details, is_sending, season_event_ids: known } = await get(`${path}/contact`);
   /** @type {number[]} */
-  const season = known.length === 1 ? (await get(contactIn(known[0])).catch(unlessGone))?.season_event_ids ?? [] : known;
-  const languages = { [details.language ?? ""]: details.language ?? "", "": t("buyer.language.default"), en: "English", zh: "中文" };
+  const season =
+    known.length === 1 ? ((await get(contactIn(known[0])).catch(unlessGone))?.season_event_ids ?? []) : known;
+  const languages = {
+    [details.language ?? ""]: details.language ?? "",
+    "": t("buyer.language.default"),
+    en: "English",
+    zh: "中文",
+  };
   /** @param {"postal_address" | "billing_address"} name */
-  const address = (name) => field(t(`field.${name}`), h("textarea", { name, rows: 3, class: "prose" }, details[name]), t(`buyer.${name}.hint`));
-  ask(t("buyer.edit"), [
-    input(t("column.name"), "name", { value: details.name, maxlength: 200 }),
-    input(t("column.mail"), "email", { value: details.email, inputmode: "email", autocapitalize: "off", autofocus: true }, details.email ? t("buyer.email.hint") : ""),
-    h("div", { class: "pair" },
-      input(t("buyer.phone"), "phone", { value: details.phone, type: "tel" }),
-      field(t("language"), select({ name: "language" }, Object.entries(languages), details.language))),
-    h("details", { open: Boolean(details.postal_address || details.billing_address) }, h("summary", {}, t("buyer.addresses")),
-      h("div", { class: "stack" }, address("postal_address"), address("billing_address"), input(t("buyer.vat"), "vat_number", { value: details.vat_number }))),
-    is_sending ? quiet(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
-    season.length > 0 && quiet(t("buyer.season")),
-  ], async (given, key) => {
-    // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing twice.
-    const others = season.filter((id) => id !== page.event.event_id);
-    for (const [index, id] of [...others, page.event.event_id].entries()) {
-      const saved = send("PATCH", contactIn(id), given, key);
-      await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? partly : null);
-    }
-    notify(t("saved"));
-    page.reload();
-  }, submit(t("save")));
+  const address = (name) =>
+    field(t(`field.${name}`), h("textarea", { name, rows: 3, class: "prose" }, details[name]), t(`buyer.${name}.hint`));
+  ask(
+    t("buyer.edit"),
+    [
+      input(t("column.name"), "name", { value: details.name, maxlength: 200 }),
+      input(
+        t("column.mail"),
+        "email",
+        { value: details.email, inputmode: "email", autocapitalize: "off", autofocus: true },
+        details.email ? t("buyer.email.hint") : "",
+      ),
+      h(
+        "div",
+        { class: "pair" },
+        input(t("buyer.phone"), "phone", { value: details.phone, type: "tel" }),
+        field(t("language"), select({ name: "language" }, Object.entries(languages), details.language)),
+      ),
+      h(
+        "details",
+        { open: Boolean(details.postal_address || details.billing_address) },
+        h("summary", {}, t("buyer.addresses")),
+        h(
+          "div",
+          { class: "stack" },
+          address("postal_address"),
+          address("billing_address"),
+          input(t("buyer.vat"), "vat_number", { value: details.vat_number }),
+        ),
+      ),
+      is_sending ? quiet(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
+      season.length > 0 && quiet(t("buyer.season")),
+    ],
+    async (given, key) => {
+      // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing twice.
+      const others = season.filter((id) => id !== page.event.event_id);
+      for (const [index, id] of [...others, page.event.event_id].entries()) {
+        const saved = send("PATCH", contactIn(id), given, key);
+        await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? partly : null);
+      }
+      notify(t("saved"));
+      page.reload();
+    },
+    submit(t("save")),
+  );
 }
 
 /** Both cover all of the organiser's events. @param {Page} page @param {string} mail */
@@ -51,10 +82,19 @@ function privacyButtons(page, mail) {
   }
   async function erase() {
     const { entries } = await send("POST", "/v1/subjects/search", { mail });
-    ask(t("buyer.erase"), quiet(t("buyer.erase.hint", { email: mail, entries: entries.length })),
-      (_, key) => send("POST", "/v1/subjects/erase", { mail }, key).then(page.reload), submit(t("buyer.erase"), "danger"));
+    ask(
+      t("buyer.erase"),
+      quiet(t("buyer.erase.hint", { email: mail, entries: entries.length })),
+      (_, key) => send("POST", "/v1/subjects/erase", { mail }, key).then(page.reload),
+      submit(t("buyer.erase"), "danger"),
+    );
   }
-  return h("details", {}, h("summary", {}, t("buyer.privacy")), bar(action(t("buyer.export"), download), action(t("buyer.erase"), erase)));
+  return h(
+    "details",
+    {},
+    h("summary", {}, t("buyer.privacy")),
+    bar(action(t("buyer.export"), download), action(t("buyer.erase"), erase)),
+  );
 }
 
 /** @param {OrderView} view @param {Record<string, any>} row The order's row in the list of orders. */
@@ -66,9 +106,15 @@ export function buyer(view, { name, mail }) {
     notify(t("buyer.resent"));
     page.reload();
   }
-  return panel({ title: t("buyer.title"), icon: "user" },
+  return panel(
+    { title: t("buyer.title"), icon: "user" },
     h("div", {}, name && h("p", {}, h("b", {}, name)), mail ? h("p", {}, mail) : quiet(t("buyer.none"))),
-    page.may("orders:manage") && order.tickets.length > 0 && bar(
-      action([icon("edit"), t("buyer.edit")], () => edit(view)), action([icon("mail"), t("buyer.resend")], resend)),
-    page.may("personal:manage") && mail && privacyButtons(page, mail));
+    page.may("orders:manage") &&
+      order.tickets.length > 0 &&
+      bar(
+        action([icon("edit"), t("buyer.edit")], () => edit(view)),
+        action([icon("mail"), t("buyer.resend")], resend),
+      ),
+    page.may("personal:manage") && mail && privacyButtons(page, mail),
+  );
 }

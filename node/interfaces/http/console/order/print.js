@@ -21,7 +21,9 @@ for (const name of ["pointerdown", "keydown", "hashchange"]) addEventListener(na
 /** On a roll, each slip is a page, so that the printer can cut between them. @param {HTMLElement[]} slips */
 async function printSlips(slips) {
   const sheet = h("div", { class: `sheet sheet-${paper()}` }, slips);
-  await Promise.all([...sheet.querySelectorAll("img")].map((image) => new Promise((done) => (image.onload = image.onerror = done))));
+  await Promise.all(
+    [...sheet.querySelectorAll("img")].map((image) => new Promise((done) => (image.onload = image.onerror = done))),
+  );
   removeSheet();
   document.body.append(sheet);
   // CSS has no page of automatic length.
@@ -44,18 +46,29 @@ export const printSheet = (...children) => printSlips([h("div", { class: "slip" 
 /** @param {Performance} page @param {string} orderId @param {string} [only] The number of a single ticket. */
 export async function printTickets(page, orderId, only) {
   /** @type {[Api["PrintedOrder"], Api["OrderReceipt"]]} */
-  const [order, receipt] = await Promise.all([get(`${page.path}/orders/${orderId}/tickets`), get(`${page.path}/orders/${orderId}/receipt`)]);
+  const [order, receipt] = await Promise.all([
+    get(`${page.path}/orders/${orderId}/tickets`),
+    get(`${page.path}/orders/${orderId}/receipt`),
+  ]);
   const tickets = order.tickets.filter(({ drawn, number }) => drawn && (!only || number === only));
   if (!tickets.length) throw new Error(t("order.unprintable"));
   await printSlips(tickets.map((ticket) => ticketSlip(page, receipt, ticket)));
 }
 
 /** @param {Performance} page @param {string} orderId */
-export const printReceipt = async (page, orderId) => printSlips([receiptSlip(page, await get(`${page.path}/orders/${orderId}/receipt`))]);
+export const printReceipt = async (page, orderId) =>
+  printSlips([receiptSlip(page, await get(`${page.path}/orders/${orderId}/receipt`))]);
 
 /** @param {Performance} page @param {string} orderId */
 export function printButtons(page, orderId, { hasTickets = true } = {}) {
-  const choice = select({ "aria-label": t("print.paper") }, [["a4", "A4"], ["roll", t("print.roll")]], paper());
+  const choice = select(
+    { "aria-label": t("print.paper") },
+    [
+      ["a4", "A4"],
+      ["roll", t("print.roll")],
+    ],
+    paper(),
+  );
   choice.addEventListener("change", () => localStorage.setItem(PAPER_KEY, choice.value));
   return [
     hasTickets && action([icon("ticket"), t("print.tickets")], () => printTickets(page, orderId)),

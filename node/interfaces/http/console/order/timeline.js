@@ -15,28 +15,62 @@ const PAUSE_MS_MAX = 30000;
 function describe(view, step, seller) {
   const { page, order, tariff } = view;
   const { kind, message, exchange } = step;
-  const related = exchange && h("p", {},
-    link(t(kind === "reversal" ? "timeline.new_order" : "timeline.old_order"), `#/events/${exchange.event_id}/orders/${exchange.order_id}`));
+  const related =
+    exchange &&
+    h(
+      "p",
+      {},
+      link(
+        t(kind === "reversal" ? "timeline.new_order" : "timeline.old_order"),
+        `#/events/${exchange.event_id}/orders/${exchange.order_id}`,
+      ),
+    );
   const reversal = step.reversal != null && order.reversals?.[step.reversal];
   if (reversal) {
     // An exchange by staff always links to its new order, so their other requests are refunds.
     const isRefund = step.by && reversal.reason === "requested";
-    const title = step.detail === "void" ? t("timeline.voided") : isRefund ? t("timeline.reversal") : word("reversal", reversal.reason);
-    return [reasonButton(view, Number(step.reversal)),
-      h("b", {}, exchange ? t("timeline.exchanged") : title, reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`),
-      reversal.places.map((place) => h("p", {}, seatName(place))), reversal.note && h("p", {}, t("order.reason.given", { note: reversal.note })), related];
+    const title =
+      step.detail === "void"
+        ? t("timeline.voided")
+        : isRefund
+          ? t("timeline.reversal")
+          : word("reversal", reversal.reason);
+    return [
+      reasonButton(view, Number(step.reversal)),
+      h(
+        "b",
+        {},
+        exchange ? t("timeline.exchanged") : title,
+        reversal.amount > 0 && ` · ${money(reversal.amount, tariff)}`,
+      ),
+      reversal.places.map((place) => h("p", {}, seatName(place))),
+      reversal.note && h("p", {}, t("order.reason.given", { note: reversal.note })),
+      related,
+    ];
   }
   if (message) {
-    return [t("timeline.message", { channel: word("timeline.channel", message.channel), topic: word("timeline.topic", step.detail) }), " ",
+    return [
+      t("timeline.message", {
+        channel: word("timeline.channel", message.channel),
+        topic: word("timeline.topic", step.detail),
+      }),
+      " ",
       badge(word("timeline.state", message.state), TONES[message.state]),
       // A webhook's error concerns whoever set it up.
-      message.cause && (message.channel !== "webhook" || page.may("events:manage")) && h("p", { lang: "en" }, message.cause)];
+      message.cause &&
+        (message.channel !== "webhook" || page.may("events:manage")) &&
+        h("p", { lang: "en" }, message.cause),
+    ];
   }
   if (step.method) {
     if (step.detail === "credit") return `${t("receipt.credit")} · ${money(Math.abs(step.amount), tariff)}`;
-    return t(step.amount > 0 ? "timeline.taken" : "timeline.paid_out", { amount: money(Math.abs(step.amount), tariff), method: word("till.method", step.method) });
+    return t(step.amount > 0 ? "timeline.taken" : "timeline.paid_out", {
+      amount: money(Math.abs(step.amount), tariff),
+      method: word("till.method", step.method),
+    });
   }
-  if (kind === "sold" || kind === "imported") return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
+  if (kind === "sold" || kind === "imported")
+    return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
   return t(`timeline.${kind}`, { ticket: step.ticket, gate: step.detail });
 }
 
@@ -50,8 +84,11 @@ export async function timeline(view, seller) {
     /** @type {Api["Timeline"]} */
     const { steps } = await get(`${view.path}/timeline`, signal);
     endsInExchange = Boolean(steps.findLast(({ kind }) => kind === "reversal")?.exchange);
-    refill(list, steps, () => steps.map((step) =>
-      h("li", {}, describe(view, step, seller), h("small", {}, step.by && `${step.by} · `, moment(step.at, zone)))));
+    refill(list, steps, () =>
+      steps.map((step) =>
+        h("li", {}, describe(view, step, seller), h("small", {}, step.by && `${step.by} · `, moment(step.at, zone))),
+      ),
+    );
     if (steps.some(({ message }) => message?.state === "waiting")) loadLater(pauseMs);
   }
   /** @param {number} pauseMs */
@@ -59,6 +96,9 @@ export async function timeline(view, seller) {
     const next = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     setTimeout(() => signal.aborted || load(next).catch(() => loadLater(next)), pauseMs);
   }
-  const problem = await load(500).then(() => null, (error) => problemBox(error, view.page.reload));
+  const problem = await load(500).then(
+    () => null,
+    (error) => problemBox(error, view.page.reload),
+  );
   return { element: panel({ title: t("timeline.title"), icon: "clock" }, problem ?? list), endsInExchange };
 }

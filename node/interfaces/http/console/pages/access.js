@@ -14,8 +14,15 @@ const ROLES = ["scanner", "organiser", "partner", "box-office", "auditor", "sre"
 /** @param {Page} page @param {Api["PartnerView"][]} partners @param {string[]} organisers */
 function create({ session, reload }, partners, organisers) {
   const roles = session.role === "operator" ? ROLES : ["scanner", "organiser"];
-  const role = select({ name: "role", onchange: fit }, roles.map((name) => [name, word("role", name)]), "partner");
-  const partner = select({ name: "partner", required: true }, partners.map(({ partner_id, name }) => [partner_id, name]));
+  const role = select(
+    { name: "role", onchange: fit },
+    roles.map((name) => [name, word("role", name)]),
+    "partner",
+  );
+  const partner = select(
+    { name: "partner", required: true },
+    partners.map(({ partner_id, name }) => [partner_id, name]),
+  );
   const partnerField = field(t("column.partner"), partner, partners.length ? undefined : t("access.partner.first"));
   const organiser = organiserChoice(session, organisers, "");
   function fit() {
@@ -23,18 +30,33 @@ function create({ session, reload }, partners, organisers) {
   }
   fit();
   const fields = [
-    input(t("access.holder"), "holder", { required: true, maxlength: 80 }), field(t("access.role"), role), partnerField, organiser.fields,
+    input(t("access.holder"), "holder", { required: true, maxlength: 80 }),
+    field(t("access.role"), role),
+    partnerField,
+    organiser.fields,
     input(t("access.expires"), "until", { type: "datetime-local" }, ownZone),
   ];
   ask(t("access.key"), fields, async (given, key) => {
     /** @type {Api["NewKey"]} */
-    const made = await send("POST", "/v1/keys", {
-      holder: given.holder, role: given.role, organiser: organiser.read([given.role]) || undefined,
-      partner_id: Number(given.partner) || undefined, until: given.until ? momentOf(given.until, ownZone) : undefined,
-    }, key);
+    const made = await send(
+      "POST",
+      "/v1/keys",
+      {
+        holder: given.holder,
+        role: given.role,
+        organiser: organiser.read([given.role]) || undefined,
+        partner_id: Number(given.partner) || undefined,
+        until: given.until ? momentOf(given.until, ownZone) : undefined,
+      },
+      key,
+    );
     const warnings = made.warnings?.map((warning) => callout("warn", detail(warning)));
     // This is shown even if the page cannot be reloaded: there is no second chance.
-    addEventListener("opened", () => tell(t("access.secret", { name: given.holder }), copyable(made.key), quiet(t("access.once")), warnings), { once: true });
+    addEventListener(
+      "opened",
+      () => tell(t("access.secret", { name: given.holder }), copyable(made.key), quiet(t("access.once")), warnings),
+      { once: true },
+    );
     reload();
   });
 }
@@ -43,23 +65,65 @@ function create({ session, reload }, partners, organisers) {
 export async function open(page) {
   const { signal, may, reload, session } = page;
   /** @type {[Api["KeyList"], Api["PartnerList"], Api["Team"]]} */
-  const [{ keys }, { partners }, team] = await Promise.all([get("/v1/keys", signal), get("/v1/partners", signal), get("/v1/team", signal)]);
+  const [{ keys }, { partners }, team] = await Promise.all([
+    get("/v1/keys", signal),
+    get("/v1/partners", signal),
+    get("/v1/team", signal),
+  ]);
   const done = () => (notify(t("done")), reload());
   /** @param {string} id */
-  const revoke = (id) => ask(t("access.revoke"), quiet(t(id === session.key_id ? "access.revoke.own" : "access.revoke.hint")),
-    (_, key) => send("DELETE", `/v1/keys/${encodeURIComponent(id)}`, undefined, key).then(done), submit(`${t("access.revoke")} ${id}`, "danger"));
-  const rows = keys.filter(({ logs_in, role }) => !logs_in || role === "partner").map(({ key_id, holder, role, organiser, partner_id, until }) => [
-    h("span", {}, holder || key_id, holder && h("small", {}, key_id)), word("role", role), organiser || t("access.all"),
-    partners.find((partner) => partner.partner_id === partner_id)?.name, moment(until, ownZone),
-    (session.role === "operator" || team.grantable_roles.includes(role)) && button(t("access.revoke"), () => revoke(key_id), "small"),
-  ]);
-  const addPartner = () => ask(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) => send("POST", "/v1/partners", { name }, key).then(done));
-  page.heading({ subtitle: t("apikeys.subtitle"), actions: may("keys:manage") && button([icon("plus"), t("access.key")], () => create(page, partners, team.organisers), "primary") });
+  const revoke = (id) =>
+    ask(
+      t("access.revoke"),
+      quiet(t(id === session.key_id ? "access.revoke.own" : "access.revoke.hint")),
+      (_, key) => send("DELETE", `/v1/keys/${encodeURIComponent(id)}`, undefined, key).then(done),
+      submit(`${t("access.revoke")} ${id}`, "danger"),
+    );
+  const rows = keys
+    .filter(({ logs_in, role }) => !logs_in || role === "partner")
+    .map(({ key_id, holder, role, organiser, partner_id, until }) => [
+      h("span", {}, holder || key_id, holder && h("small", {}, key_id)),
+      word("role", role),
+      organiser || t("access.all"),
+      partners.find((partner) => partner.partner_id === partner_id)?.name,
+      moment(until, ownZone),
+      (session.role === "operator" || team.grantable_roles.includes(role)) &&
+        button(t("access.revoke"), () => revoke(key_id), "small"),
+    ]);
+  const addPartner = () =>
+    ask(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) =>
+      send("POST", "/v1/partners", { name }, key).then(done),
+    );
+  page.heading({
+    subtitle: t("apikeys.subtitle"),
+    actions:
+      may("keys:manage") &&
+      button([icon("plus"), t("access.key")], () => create(page, partners, team.organisers), "primary"),
+  });
   return [
-    panel({ title: t("apikeys"), icon: "key" }, rows.length
-      ? table(t("apikeys"), [t("access.holder"), t("access.role"), t("event.organiser"), t("column.partner"), t("access.expires"), ""], rows)
-      : empty("key", t("apikeys.empty"))),
-    panel({ title: t("access.partners"), icon: "shop", hint: t("access.partners.none"), actions: may("partners:manage") && !session.organiser && button(t("access.partner"), addPartner) },
-      partners.length > 0 && table(t("access.partners"), [t("column.name"), `#${t("column.number")}`, `#${t("column.channel")}`], partners.map((one) => [one.name, one.partner_id, one.channel]))),
+    panel(
+      { title: t("apikeys"), icon: "key" },
+      rows.length
+        ? table(
+            t("apikeys"),
+            [t("access.holder"), t("access.role"), t("event.organiser"), t("column.partner"), t("access.expires"), ""],
+            rows,
+          )
+        : empty("key", t("apikeys.empty")),
+    ),
+    panel(
+      {
+        title: t("access.partners"),
+        icon: "shop",
+        hint: t("access.partners.none"),
+        actions: may("partners:manage") && !session.organiser && button(t("access.partner"), addPartner),
+      },
+      partners.length > 0 &&
+        table(
+          t("access.partners"),
+          [t("column.name"), `#${t("column.number")}`, `#${t("column.channel")}`],
+          partners.map((one) => [one.name, one.partner_id, one.channel]),
+        ),
+    ),
   ];
 }

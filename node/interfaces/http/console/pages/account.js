@@ -12,17 +12,43 @@ import { t, word } from "../text.js";
 /** @param {Page} page */
 export function open({ session, may, reload }) {
   const username = session.key_id.split("~")[0];
-  const current = input(t("password.current"), "password", { type: "password", required: true, autocomplete: "current-password" });
+  const current = input(t("password.current"), "password", {
+    type: "password",
+    required: true,
+    autocomplete: "current-password",
+  });
   const change = form([current, newPassword(username)], submit(t("password.change")), async (given) => {
     await send("POST", "/v1/password", { ...given, name: `${session.organiser ?? ""}/${username}` });
     notify(t("password.changed"));
     reload();
   });
   const facts = [!username.startsWith(session.name) && username, session.organiser ?? t("access.all")];
-  return h("div", { class: "stack narrow team-wrap" },
-    panel({ title: session.name, icon: "user", hint: facts.filter(Boolean).join(" · ") },
-      h("ul", { class: "rows", "aria-label": t("team.roles") }, session.roles.map((role) =>
-        h("li", {}, icon(ROLE_ICONS[role]), h("div", { class: "grow" }, h("strong", {}, word("role", role)), h("small", {}, word("team.role", role))))))),
-    panel({ title: t("password"), icon: "lock", hint: session.has_password && t("password.change.hint") },
-      session.has_password ? change : quiet(t("password.none"), may("keys:manage") && !username.includes("@") && [" ", link(t("password.none.invite"), "#/team")])));
+  return h(
+    "div",
+    { class: "stack narrow team-wrap" },
+    panel(
+      { title: session.name, icon: "user", hint: facts.filter(Boolean).join(" · ") },
+      h(
+        "ul",
+        { class: "rows", "aria-label": t("team.roles") },
+        session.roles.map((role) =>
+          h(
+            "li",
+            {},
+            icon(ROLE_ICONS[role]),
+            h("div", { class: "grow" }, h("strong", {}, word("role", role)), h("small", {}, word("team.role", role))),
+          ),
+        ),
+      ),
+    ),
+    panel(
+      { title: t("password"), icon: "lock", hint: session.has_password && t("password.change.hint") },
+      session.has_password
+        ? change
+        : quiet(
+            t("password.none"),
+            may("keys:manage") && !username.includes("@") && [" ", link(t("password.none.invite"), "#/team")],
+          ),
+    ),
+  );
 }

@@ -21,21 +21,37 @@ function viewOf(params, all) {
   const { events, series, organiser, basis, by = "event" } = params;
   const seriesId = all.find(({ event_id }) => String(event_id) === series)?.series_id;
   const ids = (events ?? series ?? "").split(",");
-  const named = all.filter((event) => ids.includes(String(event.event_id)) || (seriesId && event.series_id === seriesId));
+  const named = all.filter(
+    (event) => ids.includes(String(event.event_id)) || (seriesId && event.series_id === seriesId),
+  );
   const isTest = params.mode ? params.mode === "test" : (named.length ? named : all).every((event) => event.test_mode);
   const period = params.period ?? (params.from || params.until ? "" : named.length ? "all" : "year");
   const { from, until } = Object.hasOwn(PERIODS, period) ? periodDays(period, today()) : params;
-  const isOffered = (/** @type {Api["EventEntry"]} */ event) => event.test_mode === isTest && (!organiser || event.organiser === organiser);
+  const isOffered = (/** @type {Api["EventEntry"]} */ event) =>
+    event.test_mode === isTest && (!organiser || event.organiser === organiser);
   /** @param {Record<string, unknown>} changes */
   const href = (changes) => withQuery("#/accounting", { ...params, period, ...changes });
-  return { all, offered: all.filter(isOffered), chosen: named.filter(isOffered), isTest, period, from, until, href, filter: { events, series, organiser, basis, by } };
+  return {
+    all,
+    offered: all.filter(isOffered),
+    chosen: named.filter(isOffered),
+    isTest,
+    period,
+    from,
+    until,
+    href,
+    filter: { events, series, organiser, basis, by },
+  };
 }
 
 /** @param {View} view */
 function eventsLabel({ chosen, filter }) {
   if (!filter.events && !filter.series) return filter.organiser ?? t("accounting.events.all");
   if (chosen.length === 1) return dated(chosen[0].name, chosen[0].starts_at_local);
-  return t(filter.series && chosen.length ? "accounting.series" : "accounting.events", { name: chosen[0]?.name, count: chosen.length });
+  return t(filter.series && chosen.length ? "accounting.series" : "accounting.events", {
+    name: chosen[0]?.name,
+    count: chosen.length,
+  });
 }
 
 /** @param {View} view */
@@ -60,16 +76,53 @@ function filters({ all, offered, chosen, isTest, period, from, until, href, filt
   }
   const anyEvents = { events: "", series: "" };
   const onchange = () => show(anyEvents);
-  const pick = () => pickEvents(offered, chosen.map(({ event_id }) => event_id), (picked) => show({ ...anyEvents, ...picked }));
-  const form = h("form", { class: "accounting-filters", onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), show()) },
+  const pick = () =>
+    pickEvents(
+      offered,
+      chosen.map(({ event_id }) => event_id),
+      (picked) => show({ ...anyEvents, ...picked }),
+    );
+  const form = h(
+    "form",
+    { class: "accounting-filters", onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), show()) },
     input(t("from"), "from", { ...DAY, value: from }),
     input(t("until"), "until", { ...DAY, value: until }),
-    field(t("accounting.basis"), select({ name: "basis" }, [["", t("accounting.basis.transaction")], ["performance", t("accounting.basis.performance")]], filter.basis)),
-    organisers.length > 1 && field(t("accounting.organiser"), select({ name: "organiser", onchange }, [["", t("accounting.organiser.all")], ...organisers.map((name) => [name, name])], filter.organiser)),
+    field(
+      t("accounting.basis"),
+      select(
+        { name: "basis" },
+        [
+          ["", t("accounting.basis.transaction")],
+          ["performance", t("accounting.basis.performance")],
+        ],
+        filter.basis,
+      ),
+    ),
+    organisers.length > 1 &&
+      field(
+        t("accounting.organiser"),
+        select(
+          { name: "organiser", onchange },
+          [["", t("accounting.organiser.all")], ...organisers.map((name) => [name, name])],
+          filter.organiser,
+        ),
+      ),
     all.some((event) => event.test_mode !== isTest) &&
-      field(t("accounting.mode"), select({ name: "mode", onchange }, ["real", "test"].map((name) => [name, t(`accounting.mode.${name}`)]), mode)),
-    bar(button([icon("calendar"), t("accounting.pick")], pick), submit(t("accounting.show"))));
-  const periods = [...Object.keys(PERIODS), "all"].map((name) => [t(`accounting.period.${name}`), href({ period: name, from: "", until: "" }), name === period]);
+      field(
+        t("accounting.mode"),
+        select(
+          { name: "mode", onchange },
+          ["real", "test"].map((name) => [name, t(`accounting.mode.${name}`)]),
+          mode,
+        ),
+      ),
+    bar(button([icon("calendar"), t("accounting.pick")], pick), submit(t("accounting.show"))),
+  );
+  const periods = [...Object.keys(PERIODS), "all"].map((name) => [
+    t(`accounting.period.${name}`),
+    href({ period: name, from: "", until: "" }),
+    name === period,
+  ]);
   return h("div", { class: "unprinted" }, card(null, chips(t("accounting.period"), periods), form));
 }
 
@@ -82,19 +135,34 @@ async function results(page, view) {
   /** @type {Api["Table"]} */
   const report = await get(withQuery(PATH, query), page.signal);
   const scope = `${eventsLabel(view)} · ${periodLabel(view)}`;
-  page.heading({ back: filter.series ? [t("series.all"), `#/series/${filter.series}`] : undefined, subtitle: scope,
-    actions: report.rows.length > 0 && [exportLinks(PATH, query), button(t("print"), () => print())] });
+  page.heading({
+    back: filter.series ? [t("series.all"), `#/series/${filter.series}`] : undefined,
+    subtitle: scope,
+    actions: report.rows.length > 0 && [exportLinks(PATH, query), button(t("print"), () => print())],
+  });
   if (!report.rows.length) {
-    return empty("chart", t("accounting.empty"), t("accounting.empty.hint"),
+    return empty(
+      "chart",
+      t("accounting.empty"),
+      t("accounting.empty.hint"),
       (from || until) && link(t("accounting.empty.all"), href({ period: "all", from: "", until: "" }), "button"),
-      !isTest && view.all.some((event) => event.test_mode) && link(t("accounting.empty.test"), href({ mode: "test", events: "", series: "" }), "button"));
+      !isTest &&
+        view.all.some((event) => event.test_mode) &&
+        link(t("accounting.empty.test"), href({ mode: "test", events: "", series: "" }), "button"),
+    );
   }
   const groupings = ["event", "day", "month"].map((by) => [t(`accounting.by.${by}`), href({ by }), by === filter.by]);
   return [
     h("h2", { class: "accounting-print" }, `${t("page.accounting")} · ${scope}`),
     isTest && callout("warn", t("accounting.test")),
     statements(report),
-    panel({ title: t("accounting.breakdown"), actions: h("div", { class: "unprinted" }, chips(t("accounting.breakdown"), groupings)) }, breakdown(report)),
+    panel(
+      {
+        title: t("accounting.breakdown"),
+        actions: h("div", { class: "unprinted" }, chips(t("accounting.breakdown"), groupings)),
+      },
+      breakdown(report),
+    ),
     quiet(t("accounting.method")),
   ];
 }
@@ -104,6 +172,9 @@ export async function open(page) {
   /** @type {Api["EventList"]} */
   const { events } = await get("/v1/events", page.signal);
   if (!events.length) return empty("chart", t("accounting.empty"), t("accounting.empty.hint"));
-  const view = viewOf(page.params, events.filter(({ state }) => state !== "reserved"));
+  const view = viewOf(
+    page.params,
+    events.filter(({ state }) => state !== "reserved"),
+  );
   return [filters(view, page.reload), await results(page, view).catch((error) => problemBox(error, page.reload))];
 }

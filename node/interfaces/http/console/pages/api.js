@@ -11,7 +11,12 @@ const SHOWN_MAX = 20000;
 
 /** @param {Part} document @param {Part} part @returns {Part} */
 function resolved(document, part) {
-  const inner = part.$ref ? part.$ref.split("/").slice(1).reduce((/** @type {Part} */ at, /** @type {string} */ key) => at[key], document) : part.anyOf?.[0];
+  const inner = part.$ref
+    ? part.$ref
+        .split("/")
+        .slice(1)
+        .reduce((/** @type {Part} */ at, /** @type {string} */ key) => at[key], document)
+    : part.anyOf?.[0];
   return inner ? { ...resolved(document, inner), ...(part.description && { description: part.description }) } : part;
 }
 
@@ -21,22 +26,45 @@ const current = (parts) => Object.entries(parts).filter(([, part]) => !part.depr
 /** Lists a schema's fields; those of an object within appear when it is opened. @param {Part} document @param {Part} given @returns {Child} */
 function outline(document, given) {
   const schema = resolved(document, given);
-  return h("ul", { class: "schema", lang: "en" }, current(schema.properties ?? {}).map(([name, part]) => {
-    const one = resolved(document, /** @type {Part} */ (part));
-    const inner = one.items ? resolved(document, one.items) : one;
-    const choices = inner.enum ?? inner.oneOf?.flatMap((/** @type {Part} */ choice) => choice.enum ?? choice.const);
-    const type = (choices ?? [inner.type ?? "any"].flat()).join(" | ") + (one.items ? "[]" : "");
-    const text = [h("code", {}, name, schema.required?.includes(name) ? "" : "?"), " ", h("span", { class: "quiet" }, type), " ", one.description];
-    const within = h("div");
-    return h("li", {}, inner.properties ? h("details", { ontoggle: () => fill(within, outline(document, inner)) }, h("summary", {}, text), within) : text);
-  }));
+  return h(
+    "ul",
+    { class: "schema", lang: "en" },
+    current(schema.properties ?? {}).map(([name, part]) => {
+      const one = resolved(document, /** @type {Part} */ (part));
+      const inner = one.items ? resolved(document, one.items) : one;
+      const choices = inner.enum ?? inner.oneOf?.flatMap((/** @type {Part} */ choice) => choice.enum ?? choice.const);
+      const type = (choices ?? [inner.type ?? "any"].flat()).join(" | ") + (one.items ? "[]" : "");
+      const text = [
+        h("code", {}, name, schema.required?.includes(name) ? "" : "?"),
+        " ",
+        h("span", { class: "quiet" }, type),
+        " ",
+        one.description,
+      ];
+      const within = h("div");
+      return h(
+        "li",
+        {},
+        inner.properties
+          ? h("details", { ontoggle: () => fill(within, outline(document, inner)) }, h("summary", {}, text), within)
+          : text,
+      );
+    }),
+  );
 }
 
 /** Makes a body with the fields that it must have. @param {Part} document @param {Part} given @returns {unknown} */
 function example(document, given) {
   const { type, required = [], properties, minimum } = resolved(document, given);
-  if (properties) return Object.fromEntries(required.map((/** @type {string} */ name) => [name, example(document, properties[name])]));
-  return /** @type {Part} */ ({ string: "", integer: minimum ?? 0, number: 0, boolean: false, array: [] })[[type].flat()[0]] ?? {};
+  if (properties)
+    return Object.fromEntries(
+      required.map((/** @type {string} */ name) => [name, example(document, properties[name])]),
+    );
+  return (
+    /** @type {Part} */ ({ string: "", integer: minimum ?? 0, number: 0, boolean: false, array: [] })[
+      [type].flat()[0]
+    ] ?? {}
+  );
 }
 
 /** Reads the beginning of an answer: a stream has no end. @param {Response} answer */
@@ -44,7 +72,7 @@ async function beginning(answer) {
   const reader = answer.body?.pipeThrough(new TextDecoderStream()).getReader();
   const enough = setTimeout(() => reader?.cancel(), 2000);
   let text = "";
-  for (let part; text.length < SHOWN_MAX && (part = await reader?.read())?.value; ) text += part.value;
+  for (let part; text.length < SHOWN_MAX && (part = await reader?.read())?.value;) text += part.value;
   clearTimeout(enough);
   reader?.cancel();
   try {
@@ -62,37 +90,95 @@ function described(document, path, method, operation) {
   const answers = (operation.responses[200] ?? operation.responses[201])?.content ?? {};
   const result = h("div", { role: "status" });
   const fields = [
-    h("div", { class: "fields", lang: "en" }, parameters.map(({ name, required, description }) => input(name, name, { required }, description))),
-    body && field(takes, h("textarea", { name: "the body", rows: 6 }, takes === "application/json" ? JSON.stringify(example(document, body.schema), null, 2) : "")),
+    h(
+      "div",
+      { class: "fields", lang: "en" },
+      parameters.map(({ name, required, description }) => input(name, name, { required }, description)),
+    ),
+    body &&
+      field(
+        takes,
+        h(
+          "textarea",
+          { name: "the body", rows: 6 },
+          takes === "application/json" ? JSON.stringify(example(document, body.schema), null, 2) : "",
+        ),
+      ),
   ];
   const trial = form(fields, submit(t("api.try"), method === "GET" ? "primary" : "danger"), async (given) => {
-    const query = Object.fromEntries(parameters.filter((one) => one.in === "query").map(({ name }) => [name, given[name]]));
-    const address = withQuery(path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(given[name])), query);
-    const answer = await fetch(url(address), { method, body: given["the body"], headers: { "x-onsale-console": "1", "idempotency-key": newKey() } });
+    const query = Object.fromEntries(
+      parameters.filter((one) => one.in === "query").map(({ name }) => [name, given[name]]),
+    );
+    const address = withQuery(
+      path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(given[name])),
+      query,
+    );
+    const answer = await fetch(url(address), {
+      method,
+      body: given["the body"],
+      headers: { "x-onsale-console": "1", "idempotency-key": newKey() },
+    });
     fill(result, h("pre", { tabindex: 0 }, `${answer.status} ${answer.statusText}\n${await beginning(answer)}`));
   });
-  return h("div", { class: "stack" },
-    quiet(operation["x-roles"] ? t("api.roles", { right: operation["x-right"], roles: operation["x-roles"].join(", ") }) : t("api.open")),
+  return h(
+    "div",
+    { class: "stack" },
+    quiet(
+      operation["x-roles"]
+        ? t("api.roles", { right: operation["x-right"], roles: operation["x-roles"].join(", ") })
+        : t("api.open"),
+    ),
     body && [h("h3", {}, t("api.takes")), outline(document, body.schema)],
-    Object.keys(answers).length > 0 && [h("h3", {}, `${t("api.answers")}: ${Object.keys(answers).join(", ")}`), outline(document, answers["application/json"]?.schema ?? {})],
-    trial, result);
+    Object.keys(answers).length > 0 && [
+      h("h3", {}, `${t("api.answers")}: ${Object.keys(answers).join(", ")}`),
+      outline(document, answers["application/json"]?.schema ?? {}),
+    ],
+    trial,
+    result,
+  );
 }
 
 /** @param {Page} page */
 export async function open({ signal }) {
   const document = await get("/v1/openapi.json", signal);
-  const calls = Object.entries(document.paths).flatMap(([path, methods]) => current(methods).map(([verb, operation]) => {
-    const [method, within] = [verb.toUpperCase(), h("div")];
-    const ontoggle = () => within.firstChild ?? fill(within, described(document, path, method, operation));
-    const summary = h("summary", { lang: "en" }, h("code", {}, h("b", {}, method), ` ${path}`), h("small", {}, operation.summary));
-    return { tag: operation.tags[0], element: h("details", { class: "call", ontoggle }, summary, within), text: summary.textContent.toLowerCase() };
-  }));
+  const calls = Object.entries(document.paths).flatMap(([path, methods]) =>
+    current(methods).map(([verb, operation]) => {
+      const [method, within] = [verb.toUpperCase(), h("div")];
+      const ontoggle = () => within.firstChild ?? fill(within, described(document, path, method, operation));
+      const summary = h(
+        "summary",
+        { lang: "en" },
+        h("code", {}, h("b", {}, method), ` ${path}`),
+        h("small", {}, operation.summary),
+      );
+      return {
+        tag: operation.tags[0],
+        element: h("details", { class: "call", ontoggle }, summary, within),
+        text: summary.textContent.toLowerCase(),
+      };
+    }),
+  );
   /** @type {HTMLElement[]} */
-  const cards = document.tags.map((/** @type {Part} */ { name }) => card(name, calls.filter(({ tag }) => tag === name).map(({ element }) => element)));
+  const cards = document.tags.map((/** @type {Part} */ { name }) =>
+    card(
+      name,
+      calls.filter(({ tag }) => tag === name).map(({ element }) => element),
+    ),
+  );
   function oninput() {
     for (const { element, text } of calls) element.hidden = !text.includes(filter.value.trim().toLowerCase());
     for (const one of cards) one.hidden = !one.querySelector(".call:not([hidden])");
   }
-  const filter = h("input", { type: "search", class: "grow", placeholder: t("api.search"), "aria-label": t("api.search"), oninput });
-  return [h("p", { lang: "en" }, document.info.description), bar(filter, link("openapi.json", "/v1/openapi.json", "button")), cards];
+  const filter = h("input", {
+    type: "search",
+    class: "grow",
+    placeholder: t("api.search"),
+    "aria-label": t("api.search"),
+    oninput,
+  });
+  return [
+    h("p", { lang: "en" }, document.info.description),
+    bar(filter, link("openapi.json", "/v1/openapi.json", "button")),
+    cards,
+  ];
 }

@@ -11,7 +11,8 @@ import { momentOf, ownZone, t } from "../text.js";
 const FILTERS = ["kind", "place", "from", "until", "price_most"];
 
 /** @param {Page} page */
-export const newEventLink = ({ may }) => may("events:manage") && link([icon("plus"), t("home.new")], "#/new", "button primary");
+export const newEventLink = ({ may }) =>
+  may("events:manage") && link([icon("plus"), t("home.new")], "#/new", "button primary");
 
 /** Makes the address of a page from the fields of a form. @param {string} href @param {Child[]} fields */
 export function filterForm(href, ...fields) {
@@ -35,7 +36,11 @@ export function withDays({ from, until, ...rest }, zone) {
       return momentOf(`${day}T01:00`, zone);
     }
   };
-  return { ...rest, from: from && begin(from), until: until && begin(new Date(Date.parse(until) + 86400000).toISOString().slice(0, 10)) };
+  return {
+    ...rest,
+    from: from && begin(from),
+    until: until && begin(new Date(Date.parse(until) + 86400000).toISOString().slice(0, 10)),
+  };
 }
 
 /** @param {Page} page */
@@ -45,31 +50,68 @@ export async function open(page) {
   /** @type {Api["CataloguePage"]} */
   const found = await get(withQuery("/v1/catalogue", asked), signal);
   if (found.total === 0 && Object.keys(params).length === 0) {
-    return empty("calendar", t("home.none"), t(may("events:manage") ? "home.none.hint" : "home.none.staff"), newEventLink(page));
+    return empty(
+      "calendar",
+      t("home.none"),
+      t(may("events:manage") ? "home.none.hint" : "home.none.staff"),
+      newEventLink(page),
+    );
   }
   page.heading({ actions: newEventLink(page) });
   // A search lists each matching performance.
   const isSearch = ["q", "series", ...FILTERS].some((name) => params[name]);
   const groups = isSearch ? found.events.map((event) => [event]) : bySeries(found.events);
   const orders = ["start", "price", "hot", "upcoming"].map((order) => [order, t(`order.${order}`)]);
-  const filters = filterForm("#/events",
-    bar(h("input", { type: "search", name: "q", value: params.q, class: "grow", placeholder: t("catalogue.search"), "aria-label": t("catalogue.search") }),
-      select({ name: "order", "aria-label": t("catalogue.order"), onchange: () => filters.requestSubmit() }, orders, params.order),
-      submit(t("find"), "")),
-    h("details", { open: FILTERS.some((name) => params[name]) }, h("summary", {}, t("filters")),
-      h("div", { class: "fields" },
+  const filters = filterForm(
+    "#/events",
+    bar(
+      h("input", {
+        type: "search",
+        name: "q",
+        value: params.q,
+        class: "grow",
+        placeholder: t("catalogue.search"),
+        "aria-label": t("catalogue.search"),
+      }),
+      select(
+        { name: "order", "aria-label": t("catalogue.order"), onchange: () => filters.requestSubmit() },
+        orders,
+        params.order,
+      ),
+      submit(t("find"), ""),
+    ),
+    h(
+      "details",
+      { open: FILTERS.some((name) => params[name]) },
+      h("summary", {}, t("filters")),
+      h(
+        "div",
+        { class: "fields" },
         input(t("event.kind"), "kind", { value: params.kind }),
         input(t("catalogue.place"), "place", { value: params.place }),
         input(t("from"), "from", { type: "date", value: params.from }),
         input(t("until"), "until", { type: "date", value: params.until }),
         input(t("catalogue.price"), "price_most", { type: "number", min: 0, step: "any", value: params.price_most }),
-        field(t("column.currency"), h("input", { name: "currency", value: params.currency ?? found.events.find((one) => one.prices)?.prices?.currency })))));
+        field(
+          t("column.currency"),
+          h("input", {
+            name: "currency",
+            value: params.currency ?? found.events.find((one) => one.prices)?.prices?.currency,
+          }),
+        ),
+      ),
+    ),
+  );
   return [
     filters,
-    card(found.total > 0 && t("catalogue.count", { count: found.total }),
-      found.total ? eventList(groups, t("page.catalogue")) : empty("search", t("catalogue.none"), null, link(t("filters.clear"), "#/events", "button")),
+    card(
+      found.total > 0 && t("catalogue.count", { count: found.total }),
+      found.total
+        ? eventList(groups, t("page.catalogue"))
+        : empty("search", t("catalogue.none"), null, link(t("filters.clear"), "#/events", "button")),
       (found.next_page || params.page) && groups.length < found.events.length && quiet(t("catalogue.partial")),
       found.events_unread > 0 && quiet(t("catalogue.unread", { count: found.events_unread })),
-      found.next_page && bar(link(t("next"), withQuery("#/events", { ...params, page: found.next_page }), "button"))),
+      found.next_page && bar(link(t("next"), withQuery("#/events", { ...params, page: found.next_page }), "button")),
+    ),
   ];
 }

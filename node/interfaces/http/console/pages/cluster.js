@@ -13,9 +13,27 @@ import { number, t, word } from "../text.js";
 async function affectedEvents() {
   /** @type {{ events?: { name: string, examined: boolean, changes: { description: string }[] }[] }} */
   const { events = [] } = await get("/v1/upgrade/preview");
-  return events.length > 0 && h("div", {}, h("p", {}, t("upgrade.events")), events.map(({ name, examined, changes }) =>
-    h("details", {}, h("summary", {}, name), !examined && quiet(t("upgrade.unexamined")),
-      h("ul", { lang: "en" }, changes.map((change) => h("li", {}, change.description))))));
+  return (
+    events.length > 0 &&
+    h(
+      "div",
+      {},
+      h("p", {}, t("upgrade.events")),
+      events.map(({ name, examined, changes }) =>
+        h(
+          "details",
+          {},
+          h("summary", {}, name),
+          !examined && quiet(t("upgrade.unexamined")),
+          h(
+            "ul",
+            { lang: "en" },
+            changes.map((change) => h("li", {}, change.description)),
+          ),
+        ),
+      ),
+    )
+  );
 }
 
 /** @param {Page} page */
@@ -26,45 +44,115 @@ export async function open(page) {
   const done = () => (notify(t("done")), look().catch(() => {}));
 
   /** @param {string} verb @param {number} id @param {string} method @param {string} tail */
-  const confirmed = (verb, id, method, tail) => button(t(`node.${verb}`), () => ask(`${t(`node.${verb}`)} ${id}`, quiet(t(`node.${verb}.hint`)),
-    (_, key) => send(method, `/v1/nodes/${id}${tail}`, undefined, key).then(done), submit(`${t(`node.${verb}`)} ${id}`, "danger")));
+  const confirmed = (verb, id, method, tail) =>
+    button(t(`node.${verb}`), () =>
+      ask(
+        `${t(`node.${verb}`)} ${id}`,
+        quiet(t(`node.${verb}.hint`)),
+        (_, key) => send(method, `/v1/nodes/${id}${tail}`, undefined, key).then(done),
+        submit(`${t(`node.${verb}`)} ${id}`, "danger"),
+      ),
+    );
 
   /** @param {Api["NodeView"]} node @param {boolean} isSilent */
   const nodeRow = ({ node_id, http_address, state, groups, leads, lost_folder, knows_log_level }, isSilent) => [
-    String(node_id), http_address,
-    h("span", { class: "badges" }, h("span", { class: `badge ${state === "active" ? "open" : "paused"}` }, word("node", state)),
-      isSilent && h("span", { class: "badge bad" }, t("node.silent")), lost_folder && h("span", { class: "badge bad" }, t("node.lost"))),
-    number(groups), number(leads), knows_log_level ?? "–",
-    manages && bar(
-      state === "active" ? confirmed("drain", node_id, "POST", "/drain") : action(t("node.promote"), (key) => send("POST", `/v1/nodes/${node_id}/promote`, undefined, key).then(done)),
-      state === "draining" && confirmed("remove", node_id, "DELETE", "")),
+    String(node_id),
+    http_address,
+    h(
+      "span",
+      { class: "badges" },
+      h("span", { class: `badge ${state === "active" ? "open" : "paused"}` }, word("node", state)),
+      isSilent && h("span", { class: "badge bad" }, t("node.silent")),
+      lost_folder && h("span", { class: "badge bad" }, t("node.lost")),
+    ),
+    number(groups),
+    number(leads),
+    knows_log_level ?? "–",
+    manages &&
+      bar(
+        state === "active"
+          ? confirmed("drain", node_id, "POST", "/drain")
+          : action(t("node.promote"), (key) => send("POST", `/v1/nodes/${node_id}/promote`, undefined, key).then(done)),
+        state === "draining" && confirmed("remove", node_id, "DELETE", ""),
+      ),
   ];
 
   /** @param {Api["GroupView"]} group */
   function groupRow({ group_id, leader, term, voters, sales, members }) {
     const others = voters.filter((voter) => voter !== leader).map((voter) => [voter, voter]);
-    const handOver = () => ask(t("group.transfer"), field(t("node"), select({ name: "to" }, others)),
-      ({ to }, key) => send("POST", `/v1/groups/${group_id}/transfer`, { to: Number(to) }, key).then(done));
+    const handOver = () =>
+      ask(t("group.transfer"), field(t("node"), select({ name: "to" }, others)), ({ to }, key) =>
+        send("POST", `/v1/groups/${group_id}/transfer`, { to: Number(to) }, key).then(done),
+      );
     const replicas = members.map(({ node_id, state, lag, digest }) => {
       const isTroubled = state === "stopped" || digest === "differs" || digest === "disputed";
-      return h("span", { class: `badge ${isTroubled ? "bad" : state === "leader" ? "open" : ""}` },
-        [node_id, word("member", state), lag && t("group.lag", { count: lag }), isTroubled && digest].filter(Boolean).join(" · "));
+      return h(
+        "span",
+        { class: `badge ${isTroubled ? "bad" : state === "leader" ? "open" : ""}` },
+        [node_id, word("member", state), lag && t("group.lag", { count: lag }), isTroubled && digest]
+          .filter(Boolean)
+          .join(" · "),
+      );
     });
-    return [group_id ? String(group_id) : t("group.root"), leader ? String(leader) : h("span", { class: "badge bad" }, t("group.leaderless")), number(term), number(sales),
-      h("span", { class: "badges" }, replicas), manages && others.length > 0 && button(t("group.transfer"), handOver)];
+    return [
+      group_id ? String(group_id) : t("group.root"),
+      leader ? String(leader) : h("span", { class: "badge bad" }, t("group.leaderless")),
+      number(term),
+      number(sales),
+      h("span", { class: "badges" }, replicas),
+      manages && others.length > 0 && button(t("group.transfer"), handOver),
+    ];
   }
 
   async function look() {
     /** @type {[Api["NodeList"], Api["GroupList"]]} */
-    const [{ nodes, log_level }, { groups, silent_nodes = [] }] = await Promise.all([get("/v1/nodes", signal), get("/v1/groups", signal)]);
-    refill(nodesPart, [nodes, silent_nodes], () => table(t("nodes"),
-      [t("node"), t("node.address"), t("column.state"), `#${t("groups")}`, `#${t("node.leads")}`, `#${t("node.level")}`, ""], nodes.map((node) => nodeRow(node, silent_nodes.includes(node.node_id)))));
-    refill(groupsPart, groups, () => table(t("groups"), [t("group"), t("member.leader"), `#${t("group.term")}`, `#${t("page.catalogue")}`, t("group.replicas"), ""], groups.map(groupRow)));
+    const [{ nodes, log_level }, { groups, silent_nodes = [] }] = await Promise.all([
+      get("/v1/nodes", signal),
+      get("/v1/groups", signal),
+    ]);
+    refill(nodesPart, [nodes, silent_nodes], () =>
+      table(
+        t("nodes"),
+        [
+          t("node"),
+          t("node.address"),
+          t("column.state"),
+          `#${t("groups")}`,
+          `#${t("node.leads")}`,
+          `#${t("node.level")}`,
+          "",
+        ],
+        nodes.map((node) => nodeRow(node, silent_nodes.includes(node.node_id))),
+      ),
+    );
+    refill(groupsPart, groups, () =>
+      table(
+        t("groups"),
+        [t("group"), t("member.leader"), `#${t("group.term")}`, `#${t("page.catalogue")}`, t("group.replicas"), ""],
+        groups.map(groupRow),
+      ),
+    );
     const isUnfinished = nodes.some((node) => (node.knows_log_level ?? 0) > log_level);
-    const finish = async () => ask(t("upgrade.finish"), [quiet(t("upgrade.hint")), await affectedEvents()],
-      (_, key) => send("POST", "/v1/upgrade/finish", undefined, key).then(done), submit(t("upgrade.finish"), "danger"));
-    refill(upgradePart, isUnfinished, () => isUnfinished && card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))));
+    const finish = async () =>
+      ask(
+        t("upgrade.finish"),
+        [quiet(t("upgrade.hint")), await affectedEvents()],
+        (_, key) => send("POST", "/v1/upgrade/finish", undefined, key).then(done),
+        submit(t("upgrade.finish"), "danger"),
+      );
+    refill(
+      upgradePart,
+      isUnfinished,
+      () =>
+        isUnfinished &&
+        card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))),
+    );
   }
   await repeat(signal, 2000, look);
-  return [await problemList(page, true), upgradePart, panel({ title: t("nodes"), icon: "server" }, nodesPart), panel({ title: t("groups"), icon: "copy" }, groupsPart)];
+  return [
+    await problemList(page, true),
+    upgradePart,
+    panel({ title: t("nodes"), icon: "server" }, nodesPart),
+    panel({ title: t("groups"), icon: "copy" }, groupsPart),
+  ];
 }

@@ -15,16 +15,33 @@ const TIMES = /** @type {const} */ (["starts_at", "ends_at"]);
 /** A group of fields that can be there several times. Their names end in the group's number.
  * @template T @param {T[]} known @param {T} blank @param {string} add @param {(one: T, at: number) => Child} fields */
 function several(known, blank, add, fields) {
-  const groups = h("div", { class: "stack" }, known.map((one, at) => h("div", { class: "item form" }, fields(one, at))));
-  return [groups, bar(button([icon("plus"), add], () => groups.append(h("div", { class: "item form" }, fields(blank, groups.children.length)))))];
+  const groups = h(
+    "div",
+    { class: "stack" },
+    known.map((one, at) => h("div", { class: "item form" }, fields(one, at))),
+  );
+  return [
+    groups,
+    bar(
+      button([icon("plus"), add], () =>
+        groups.append(h("div", { class: "item form" }, fields(blank, groups.children.length))),
+      ),
+    ),
+  ];
 }
 
 /** Returns the numbers of the groups whose field of this name is filled. @param {Record<string, string>} given @param {string} name */
-const filled = (given, name) => Object.keys(given).filter((key) => key.startsWith(`${name}-`) && given[key].trim()).map((key) => key.slice(name.length + 1));
+const filled = (given, name) =>
+  Object.keys(given)
+    .filter((key) => key.startsWith(`${name}-`) && given[key].trim())
+    .map((key) => key.slice(name.length + 1));
 
 /** Reads lines such as `Stalls = Parkett`. @param {string} text */
 function readNames(text) {
-  const pairs = text.split("\n").filter((line) => line.trim()).map((line) => line.trim().split(/\s*[=＝]\s*(.*)/, 2));
+  const pairs = text
+    .split("\n")
+    .filter((line) => line.trim())
+    .map((line) => line.trim().split(/\s*[=＝]\s*(.*)/, 2));
   if (pairs.some(([name, shown]) => !name || !shown)) throw new Error(t("details.names.invalid"));
   return Object.fromEntries(pairs);
 }
@@ -34,11 +51,15 @@ function editable({ may, reload, guard }, fields, write) {
   let isChanged = false;
   guard(() => isChanged);
   const manages = may("events:manage");
-  return form(h("fieldset", { class: "form", disabled: !manages, oninput: () => (isChanged = true) }, fields), manages && submit(t("save")), async (...given) => {
-    await write(...given);
-    notify(t("saved"));
-    reload();
-  });
+  return form(
+    h("fieldset", { class: "form", disabled: !manages, oninput: () => (isChanged = true) }, fields),
+    manages && submit(t("save")),
+    async (...given) => {
+      await write(...given);
+      notify(t("saved"));
+      reload();
+    },
+  );
 }
 
 /** @param {Page} page */
@@ -53,60 +74,155 @@ function listingCard(page) {
   const time = (name, label) => input(label, name, { type: "datetime-local", value: clock(name) });
   const texts = Object.entries(listing.texts).map(([tag, text]) => ({ tag, ...text }));
   const fields = [
-    h("div", { class: "pair" }, input(t("event.name"), "name", { required: true, value: event.name }), input(t("event.kind"), "kind", { value: listing.kind })),
+    h(
+      "div",
+      { class: "pair" },
+      input(t("event.name"), "name", { required: true, value: event.name }),
+      input(t("event.kind"), "kind", { value: listing.kind }),
+    ),
     organiserField(page.session, event.organiser),
     event.orders > 0 && quiet(t("details.start.hint")),
     h("div", { class: "pair" }, time("starts_at", t("event.start")), time("ends_at", t("event.end"))),
     zoneField(zone),
     h("h3", {}, t("details.where")),
-    h("div", { class: "pair" }, input(t("event.venue"), "venue", { value: event.venue }), input(t("event.city"), "city", { value: listing.city })),
+    h(
+      "div",
+      { class: "pair" },
+      input(t("event.venue"), "venue", { value: event.venue }),
+      input(t("event.city"), "city", { value: listing.city }),
+    ),
     input(t("event.address"), "address", { maxlength: 200, value: event.address }),
     event.orders > 0 && check(t("details.correction"), "correction", false),
     h("h3", {}, t("details.texts")),
-    several(texts, { tag: texts.length ? "" : language, title: "", description: "", names: {} }, t("details.text"), ({ tag, title, description, names }, at) => [
-      h("div", { class: "pair" }, input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")), input(t("details.title"), `title-${at}`, { value: title })),
-      field(t("details.description"), h("textarea", { name: `description-${at}`, rows: 3, class: "prose" }, description)),
-      field(t("details.names"), h("textarea", { name: `names-${at}`, rows: 2, class: "prose" }, Object.entries(names ?? {}).map((pair) => pair.join(" = ")).join("\n")), t("details.names.hint")),
-    ]),
+    several(
+      texts,
+      { tag: texts.length ? "" : language, title: "", description: "", names: {} },
+      t("details.text"),
+      ({ tag, title, description, names }, at) => [
+        h(
+          "div",
+          { class: "pair" },
+          input(t("language"), `tag-${at}`, { value: tag }, t("details.tag.hint")),
+          input(t("details.title"), `title-${at}`, { value: title }),
+        ),
+        field(
+          t("details.description"),
+          h("textarea", { name: `description-${at}`, rows: 3, class: "prose" }, description),
+        ),
+        field(
+          t("details.names"),
+          h(
+            "textarea",
+            { name: `names-${at}`, rows: 2, class: "prose" },
+            Object.entries(names ?? {})
+              .map((pair) => pair.join(" = "))
+              .join("\n"),
+          ),
+          t("details.names.hint"),
+        ),
+      ],
+    ),
     h("h3", {}, t("details.media")),
-    input(t("details.picture"), "pictures", { type: "file", accept: "image/*", multiple: true }, t("details.picture.hint")),
-    several(listing.media, { url: "", upload: "", video: false, language: "", caption: "" }, t("details.medium"), (medium, at) => [
-      medium.upload
-        ? [link(t("details.picture.view"), `/v1/uploads/${medium.upload}`), check(t("details.picture.keep"), `url-${at}`, true)]
-        : input(t("details.url"), `url-${at}`, { type: "url", value: medium.url }),
-      h("div", { class: "pair" }, input(t("details.caption"), `caption-${at}`, { value: medium.caption }), input(t("language"), `language-${at}`, { value: medium.language })),
-      !medium.upload && check(t("details.video"), `video-${at}`, medium.video),
-    ]),
+    input(
+      t("details.picture"),
+      "pictures",
+      { type: "file", accept: "image/*", multiple: true },
+      t("details.picture.hint"),
+    ),
+    several(
+      listing.media,
+      { url: "", upload: "", video: false, language: "", caption: "" },
+      t("details.medium"),
+      (medium, at) => [
+        medium.upload
+          ? [
+              link(t("details.picture.view"), `/v1/uploads/${medium.upload}`),
+              check(t("details.picture.keep"), `url-${at}`, true),
+            ]
+          : input(t("details.url"), `url-${at}`, { type: "url", value: medium.url }),
+        h(
+          "div",
+          { class: "pair" },
+          input(t("details.caption"), `caption-${at}`, { value: medium.caption }),
+          input(t("language"), `language-${at}`, { value: medium.language }),
+        ),
+        !medium.upload && check(t("details.video"), `video-${at}`, medium.video),
+      ],
+    ),
     check(t("details.publish"), "published", !listing.draft),
   ];
-  return panel({ title: t("details.listing"), icon: "shop", hint: t("details.listing.hint") }, editable(page, fields, async (given, key, element) => {
-    const { kind, city } = given;
-    /** @type {Record<string, string>} */
-    const changes = {};
-    for (const name of /** @type {const} */ (["name", "venue", "address", "organiser"])) {
-      if (name in given && given[name] !== (event[name] ?? "")) changes[name] = given[name];
-    }
-    // Choosing the right zone must not move an event that has buyers.
-    const keepsClocks = given.zone !== zone && !event.orders;
-    for (const name of TIMES) {
-      if (given[name] !== clock(name) || (keepsClocks && given[name])) changes[name] = given[name] && momentOf(given[name], given.zone);
-    }
-    const tags = filled(given, "tag");
-    if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
-    const texts = Object.fromEntries(tags.map((at) => [given[`tag-${at}`], { title: given[`title-${at}`], description: given[`description-${at}`], names: readNames(given[`names-${at}`]) }]));
-    const media = filled(given, "url").map((at) => {
-      const upload = listing.media[Number(at)]?.upload;
-      return { upload, url: upload ? "" : given[`url-${at}`], caption: given[`caption-${at}`], language: given[`language-${at}`], video: Boolean(given[`video-${at}`]) };
-    });
-    for (const file of /** @type {HTMLInputElement} */ (element.elements.namedItem("pictures")).files ?? []) {
-      media.push({ upload: await uploadPicture(file, event.organiser), url: "", caption: "", language: "", video: false });
-    }
-    await send("PUT", `${path}/listing`, { kind, city, zone: given.zone, texts, media, draft: !given.published }, key);
-    if (!Object.keys(changes).length) return;
-    /** @type {Api["ChangedEvent"]} */
-    const { warnings } = await send("PATCH", path, { ...changes, correction: Boolean(given.correction) }, stepKey(key, 1)).catch(partly);
-    if (warnings?.length) addEventListener("opened", () => tell(t("saved"), warnings.map((warning) => h("p", { class: "sentence" }, detail(warning)))), { once: true });
-  }));
+  return panel(
+    { title: t("details.listing"), icon: "shop", hint: t("details.listing.hint") },
+    editable(page, fields, async (given, key, element) => {
+      const { kind, city } = given;
+      /** @type {Record<string, string>} */
+      const changes = {};
+      for (const name of /** @type {const} */ (["name", "venue", "address", "organiser"])) {
+        if (name in given && given[name] !== (event[name] ?? "")) changes[name] = given[name];
+      }
+      // Choosing the right zone must not move an event that has buyers.
+      const keepsClocks = given.zone !== zone && !event.orders;
+      for (const name of TIMES) {
+        if (given[name] !== clock(name) || (keepsClocks && given[name]))
+          changes[name] = given[name] && momentOf(given[name], given.zone);
+      }
+      const tags = filled(given, "tag");
+      if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
+      const texts = Object.fromEntries(
+        tags.map((at) => [
+          given[`tag-${at}`],
+          {
+            title: given[`title-${at}`],
+            description: given[`description-${at}`],
+            names: readNames(given[`names-${at}`]),
+          },
+        ]),
+      );
+      const media = filled(given, "url").map((at) => {
+        const upload = listing.media[Number(at)]?.upload;
+        return {
+          upload,
+          url: upload ? "" : given[`url-${at}`],
+          caption: given[`caption-${at}`],
+          language: given[`language-${at}`],
+          video: Boolean(given[`video-${at}`]),
+        };
+      });
+      for (const file of /** @type {HTMLInputElement} */ (element.elements.namedItem("pictures")).files ?? []) {
+        media.push({
+          upload: await uploadPicture(file, event.organiser),
+          url: "",
+          caption: "",
+          language: "",
+          video: false,
+        });
+      }
+      await send(
+        "PUT",
+        `${path}/listing`,
+        { kind, city, zone: given.zone, texts, media, draft: !given.published },
+        key,
+      );
+      if (!Object.keys(changes).length) return;
+      /** @type {Api["ChangedEvent"]} */
+      const { warnings } = await send(
+        "PATCH",
+        path,
+        { ...changes, correction: Boolean(given.correction) },
+        stepKey(key, 1),
+      ).catch(partly);
+      if (warnings?.length)
+        addEventListener(
+          "opened",
+          () =>
+            tell(
+              t("saved"),
+              warnings.map((warning) => h("p", { class: "sentence" }, detail(warning))),
+            ),
+          { once: true },
+        );
+    }),
+  );
 }
 
 /** @param {Page} page */
@@ -115,53 +231,137 @@ function rulesCard(page) {
   /** @param {string} label @param {string} name @param {unknown} value @param {string} [hint] */
   const count = (label, name, value, hint) => input(t(label), name, { type: "number", min: 0, value }, hint && t(hint));
   // Two decimals are enough for any number of seconds to be saved unchanged.
-  const hold = input(t("rules.hold"), "hold", { type: "number", min: 0, step: "any", value: Number((Number(rules.hold_ttl_s) / 60).toFixed(2)) });
+  const hold = input(t("rules.hold"), "hold", {
+    type: "number",
+    min: 0,
+    step: "any",
+    value: Number((Number(rules.hold_ttl_s) / 60).toFixed(2)),
+  });
   const fields = [
     h("div", { class: "pair" }, hold, count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
-    several(/** @type {Partial<Api["Channel"]>[]} */ (rules.channels), {}, t("rules.channel"), ({ channel, floor, cap }, at) =>
-      h("div", { class: "fields" }, count("column.channel", `channel-${at}`, channel), count("rules.floor", `floor-${at}`, floor), count("rules.cap", `cap-${at}`, cap))),
+    several(
+      /** @type {Partial<Api["Channel"]>[]} */ (rules.channels),
+      {},
+      t("rules.channel"),
+      ({ channel, floor, cap }, at) =>
+        h(
+          "div",
+          { class: "fields" },
+          count("column.channel", `channel-${at}`, channel),
+          count("rules.floor", `floor-${at}`, floor),
+          count("rules.cap", `cap-${at}`, cap),
+        ),
+    ),
     field(t("rules.note"), h("textarea", { name: "note", rows: 2, class: "prose" }, note)),
   ];
-  return panel({ title: t("rules"), icon: "settings" }, editable(page, fields, async (given, key) => {
-    const channels = filled(given, "channel").map((at) =>
-      ({ ...rules.channels[Number(at)], channel: Number(given[`channel-${at}`]), floor: Number(given[`floor-${at}`]), cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null }));
-    await send("PUT", `${page.path}/rules`, { ...rules, hold_ttl_s: Math.round(Number(given.hold) * 60), buyer_limit: Number(given.limit), channels }, key);
-    if (given.note !== note) await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(partly);
-  }));
+  return panel(
+    { title: t("rules"), icon: "settings" },
+    editable(page, fields, async (given, key) => {
+      const channels = filled(given, "channel").map((at) => ({
+        ...rules.channels[Number(at)],
+        channel: Number(given[`channel-${at}`]),
+        floor: Number(given[`floor-${at}`]),
+        cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null,
+      }));
+      await send(
+        "PUT",
+        `${page.path}/rules`,
+        { ...rules, hold_ttl_s: Math.round(Number(given.hold) * 60), buyer_limit: Number(given.limit), channels },
+        key,
+      );
+      if (given.note !== note)
+        await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(
+          partly,
+        );
+    }),
+  );
 }
 
 /** @param {Page} page */
 async function fateCard(page) {
   const { path, event, may, signal } = page;
   /** @type {Api["Returns"]} */
-  const { fate, orders_to_go, refunds_under_way, unpaid_refunds, unpaid_vouchers } = await get(`${path}/returns`, signal);
+  const { fate, orders_to_go, refunds_under_way, unpaid_refunds, unpaid_vouchers } = await get(
+    `${path}/returns`,
+    signal,
+  );
   async function cancel() {
     /** @type {Api["Table"]} */
     const { columns, totals } = await get(`${path}/reports/channels`);
-    const [orders, total, currency] = ["orders", "total", "currency"].map((name) => totals[columns.findIndex((column) => column.name === name)]);
+    const [orders, total, currency] = ["orders", "total", "currency"].map(
+      (name) => totals[columns.findIndex((column) => column.name === name)],
+    );
     const [whole, part = ""] = String(total ?? 0).split(".");
-    const sum = currency ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}` : "";
-    ask(t("fate.cancel"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.cancel.hint")), input(t("fate.cancel.name"), "name", { required: true }, event.name)],
-      ({ name }, key) => send("POST", `${path}/cancel`, { name }, key).then(page.reload), submit(t("fate.cancel.confirm", { count: Number(orders ?? 0) }) + sum, "danger"));
+    const sum = currency
+      ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}`
+      : "";
+    ask(
+      t("fate.cancel"),
+      [
+        h("p", {}, dated(event.name, event.starts_at_local)),
+        quiet(t("fate.cancel.hint")),
+        input(t("fate.cancel.name"), "name", { required: true }, event.name),
+      ],
+      ({ name }, key) => send("POST", `${path}/cancel`, { name }, key).then(page.reload),
+      submit(t("fate.cancel.confirm", { count: Number(orders ?? 0) }) + sum, "danger"),
+    );
   }
-  const times = () => ["start", "until"].map((name) => input(t(`fate.postpone.${name}`), name, { type: "datetime-local", required: true }, page.zone));
-  const postpone = () => ask(t("fate.postpone"), times(), ({ start, until }, key) =>
-    send("POST", `${path}/postpone`, { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) }, key).then(page.reload));
-  const remove = () => ask(t("fate.delete"), [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))], (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")), submit(t("fate.delete"), "danger"));
-  return panel({ title: t("details.manage"), icon: "calendar" }, fate === "cancelled" && h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
+  const times = () =>
+    ["start", "until"].map((name) =>
+      input(t(`fate.postpone.${name}`), name, { type: "datetime-local", required: true }, page.zone),
+    );
+  const postpone = () =>
+    ask(t("fate.postpone"), times(), ({ start, until }, key) =>
+      send(
+        "POST",
+        `${path}/postpone`,
+        { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) },
+        key,
+      ).then(page.reload),
+    );
+  const remove = () =>
+    ask(
+      t("fate.delete"),
+      [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))],
+      (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")),
+      submit(t("fate.delete"), "danger"),
+    );
+  return panel(
+    { title: t("details.manage"), icon: "calendar" },
+    fate === "cancelled" &&
+      h("p", {}, t("fate.cancelled", { count: orders_to_go + refunds_under_way + unpaid_refunds + unpaid_vouchers })),
     fate === "postponed" && h("p", {}, t("fate.postponed")),
-    bar(may("events:manage") && button([icon("copy"), t("copy")], () => copy(page)),
-      may("events:manage") && fate !== "cancelled" && event.test_mode && action([icon("flask"), t("testMode.leave")], () => leaveTestMode(page)),
-      may("events:manage") && fate !== "cancelled" && event.orders > 0 && button([icon("clock"), t("fate.postpone")], postpone),
+    bar(
+      may("events:manage") && button([icon("copy"), t("copy")], () => copy(page)),
+      may("events:manage") &&
+        fate !== "cancelled" &&
+        event.test_mode &&
+        action([icon("flask"), t("testMode.leave")], () => leaveTestMode(page)),
+      may("events:manage") &&
+        fate !== "cancelled" &&
+        event.orders > 0 &&
+        button([icon("clock"), t("fate.postpone")], postpone),
       may("money:refund") && fate !== "cancelled" && action([icon("close"), t("fate.cancel")], cancel, "bad"),
-      may("events:manage") && event.orders === 0 && button([icon("trash"), t("fate.delete")],
-        ["open", "paused"].includes(event.phase) ? () => tell(t("fate.delete"), quiet(t("fate.delete.selling"))) : remove, "bad")),
-    quiet(`${t("column.event_id")} ${event.event_id}`));
+      may("events:manage") &&
+        event.orders === 0 &&
+        button(
+          [icon("trash"), t("fate.delete")],
+          ["open", "paused"].includes(event.phase)
+            ? () => tell(t("fate.delete"), quiet(t("fate.delete.selling")))
+            : remove,
+          "bad",
+        ),
+    ),
+    quiet(`${t("column.event_id")} ${event.event_id}`),
+  );
 }
 
 /** @param {Page} page */
 export async function open(page) {
-  return h("div", { class: "split" },
+  return h(
+    "div",
+    { class: "split" },
     listingCard(page),
-    h("div", { class: "stack" }, await fateCard(page), rulesCard(page)));
+    h("div", { class: "stack" }, await fateCard(page), rulesCard(page)),
+  );
 }

@@ -9,21 +9,38 @@ import { moment, t } from "../text.js";
 /** @param {Page} page */
 export async function open({ path, href, params, signal, zone, may }) {
   /** @type {Api["EmailList"]} */
-  const { has_server, is_sending, emails, before } = await get(withQuery(`${path}/emails`, { before: params.before }), signal);
+  const { has_server, is_sending, emails, before } = await get(
+    withQuery(`${path}/emails`, { before: params.before }),
+    signal,
+  );
   const rows = emails.map(({ sequence, at, to, subject, order_id, attachments }) => {
     const address = `${path}/emails/${sequence}`;
     return [
       h("a", { href: address, target: "_blank" }, subject),
       order_id ? link(to, `${href}/orders/${order_id}`) : to,
       moment(at, zone),
-      bar(attachments.map((attachment) => h("a", { href: withQuery(address, { attachment }), download: attachment }, attachment))),
+      bar(
+        attachments.map((attachment) =>
+          h("a", { href: withQuery(address, { attachment }), download: attachment }, attachment),
+        ),
+      ),
     ];
   });
   const headings = [t("emails.subject"), t("emails.to"), t("curve.at"), t("emails.attachments")];
   return [
-    !is_sending && callout("warn", has_server ? t("emails.off") : [t("emails.no_server"), " ", may("events:manage") && link(t("emails.set_up"), "#/settings/mail")]),
-    card(null,
-      rows.length ? [quiet(t("emails.hint")), table(t("page.emails"), headings, rows)] : empty("mail", t("emails.none"), t("emails.none.hint")),
-      before ? link(t("emails.older"), withQuery(`${href}/emails`, { before })) : null),
+    !is_sending &&
+      callout(
+        "warn",
+        has_server
+          ? t("emails.off")
+          : [t("emails.no_server"), " ", may("events:manage") && link(t("emails.set_up"), "#/settings/mail")],
+      ),
+    card(
+      null,
+      rows.length
+        ? [quiet(t("emails.hint")), table(t("page.emails"), headings, rows)]
+        : empty("mail", t("emails.none"), t("emails.none.hint")),
+      before ? link(t("emails.older"), withQuery(`${href}/emails`, { before })) : null,
+    ),
   ];
 }

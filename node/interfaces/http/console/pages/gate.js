@@ -20,11 +20,17 @@ export async function open(page) {
   /** The node counts every ticket that is inside, so a large crowd is counted less often. */
   const poll = async () => Date.now() >= restsUntil && look();
 
-  const checkOut = () => ask(t("checkin.all"), h("p", {}, t("checkin.all.hint")), async (_, key) => {
-    const { checked_out } = await send("POST", `${path}/gate/check-out`, undefined, key);
-    notify(t("checkin.all.done", { people: number(checked_out) }));
-    await look().catch(() => {});
-  }, submit(t("checkin.all"), "danger"));
+  const checkOut = () =>
+    ask(
+      t("checkin.all"),
+      h("p", {}, t("checkin.all.hint")),
+      async (_, key) => {
+        const { checked_out } = await send("POST", `${path}/gate/check-out`, undefined, key);
+        notify(t("checkin.all.done", { people: number(checked_out) }));
+        await look().catch(() => {});
+      },
+      submit(t("checkin.all"), "danger"),
+    );
 
   async function look() {
     /** @type {[Api["GateReport"], Api["Table"]]} */
@@ -32,23 +38,57 @@ export async function open(page) {
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;
     restsUntil = Date.now() + Math.max(0, inside - 2000);
-    fill(counts, stats([
-      { label: t("checkin.now"), value: number(inside), icon: "users" },
-      { label: t("stage.entered"), value: number(entered), icon: "check" },
-      { label: t("column.tickets"), value: number(tickets), icon: "ticket" },
-      { label: t("gate.share"), value: tickets ? percent(Math.min(1, entered / tickets)) : "–", icon: "percent" },
-    ]));
-    const rows = conflicts.slice(0, 200).map((one) => [one.ticket, word("gate", one.reason), one.gate, moment(one.at, zone), one.earlier_gate]);
+    fill(
+      counts,
+      stats([
+        { label: t("checkin.now"), value: number(inside), icon: "users" },
+        { label: t("stage.entered"), value: number(entered), icon: "check" },
+        { label: t("column.tickets"), value: number(tickets), icon: "ticket" },
+        { label: t("gate.share"), value: tickets ? percent(Math.min(1, entered / tickets)) : "–", icon: "percent" },
+      ]),
+    );
+    const rows = conflicts
+      .slice(0, 200)
+      .map((one) => [one.ticket, word("gate", one.reason), one.gate, moment(one.at, zone), one.earlier_gate]);
     refill(entries, [areas, report.rows, conflicts], () => [
-      inside > 0 && panel({ title: t("checkin.areas"), actions: button(t("checkin.all"), checkOut) },
-        table(t("checkin.areas"), [t("column.section"), `#${t("checkin.inside")}`],
-          areas.map((area) => [area.section == null ? t("checkin.refunded") : area.name, number(area.inside)]))),
-      rows.length > 0 && card(t("gate.conflicts", { count: conflicts.length }),
-        table(t("page.gate"), [t("column.number"), t("orders.why"), t("column.gate"), t("curve.at"), t("gate.earlier")], rows)),
-      card(t("report.entries"), report.rows.length ? [reportTable(report, t("report.entries")), exportLinks(`${path}/gate/entries`, {})] : empty("scan", t("gate.none"), t("report.entries.what"))),
+      inside > 0 &&
+        panel(
+          { title: t("checkin.areas"), actions: button(t("checkin.all"), checkOut) },
+          table(
+            t("checkin.areas"),
+            [t("column.section"), `#${t("checkin.inside")}`],
+            areas.map((area) => [area.section == null ? t("checkin.refunded") : area.name, number(area.inside)]),
+          ),
+        ),
+      rows.length > 0 &&
+        card(
+          t("gate.conflicts", { count: conflicts.length }),
+          table(
+            t("page.gate"),
+            [t("column.number"), t("orders.why"), t("column.gate"), t("curve.at"), t("gate.earlier")],
+            rows,
+          ),
+        ),
+      card(
+        t("report.entries"),
+        report.rows.length
+          ? [reportTable(report, t("report.entries")), exportLinks(`${path}/gate/entries`, {})]
+          : empty("scan", t("gate.none"), t("report.entries.what")),
+      ),
     ]);
   }
   await repeat(signal, 10000, poll);
-  const [form, paired] = await Promise.all([checkInForm(page, doors, () => poll().catch(() => {})), phones(page, doors)]);
-  return [counts, h("div", { class: "split reversed" }, h("div", { class: "stack" }, form), h("div", { class: "stack" }, paired, entries))];
+  const [form, paired] = await Promise.all([
+    checkInForm(page, doors, () => poll().catch(() => {})),
+    phones(page, doors),
+  ]);
+  return [
+    counts,
+    h(
+      "div",
+      { class: "split reversed" },
+      h("div", { class: "stack" }, form),
+      h("div", { class: "stack" }, paired, entries),
+    ),
+  ];
 }

@@ -25,7 +25,10 @@ import { detail, t } from "../text.js";
 let imported;
 
 /** @param {string} name */
-const template = (name) => ({ ...TEMPLATES[name]((word) => t(`hall.word.${word}`)), name: t(name === "empty" ? "hall.new" : `hall.template.${name}`) });
+const template = (name) => ({
+  ...TEMPLATES[name]((word) => t(`hall.word.${word}`)),
+  name: t(name === "empty" ? "hall.new" : `hall.template.${name}`),
+});
 
 /** @param {Page} page */
 export function open(page) {
@@ -40,13 +43,19 @@ async function edit(page, id) {
   if (imported?.hall.id === id) {
     const { hall, warnings } = imported;
     imported = undefined;
-    const listed = h("details", { open: warnings.length < 3 }, h("summary", {}, t("hall.import.warnings", { count: warnings.length })), warnings.map((warning) => h("p", {}, detail(warning))));
+    const listed = h(
+      "details",
+      { open: warnings.length < 3 },
+      h("summary", {}, t("hall.import.warnings", { count: warnings.length })),
+      warnings.map((warning) => h("p", {}, detail(warning))),
+    );
     return [warnings.length > 0 && callout("warn", listed), editor(page, { ...hall, organiser }, {})];
   }
   const draft = new Drafts(page.session).get(id);
   const hall = await loadHall(id, page.signal).catch((error) => {
     if (error.reason !== "UNKNOWN_HALL") throw error;
-    if (Object.hasOwn(TEMPLATES, page.params.template)) return { id, version: 0, organiser, drawing: template(page.params.template) };
+    if (Object.hasOwn(TEMPLATES, page.params.template))
+      return { id, version: 0, organiser, drawing: template(page.params.template) };
     return draft ?? Promise.reject(error);
   });
   return editor(page, draft ?? hall, { base: hall === draft ? undefined : hall.drawing, isRestored: Boolean(draft) });
@@ -69,41 +78,99 @@ function starts({ heading, params: { then }, signal }) {
     if (!file) return;
     choose.ariaBusy = "true";
     await send("POST", withQuery("/v1/plans/convert", { name: file.name.replace(/\.\w+$/, "") }), file)
-      .then(({ plan, warnings }) => openPlan(plan, warnings)).catch((error) => fill(outcome, problemBox(error, null)));
+      .then(({ plan, warnings }) => openPlan(plan, warnings))
+      .catch((error) => fill(outcome, problemBox(error, null)));
     [choose.ariaBusy, chooser.value] = [null, ""];
   };
   const cards = Object.keys(TEMPLATES).map((name) => {
     const drawing = template(name);
-    return h("li", {}, link([thumbnail(async () => drawing, signal), h("strong", {}, t(`hall.template.${name}`)), h("small", {}, capacity(totals(drawing.items)))],
-      withQuery(`#/halls/${newKey()}`, { template: name, then })));
+    return h(
+      "li",
+      {},
+      link(
+        [
+          thumbnail(async () => drawing, signal),
+          h("strong", {}, t(`hall.template.${name}`)),
+          h("small", {}, capacity(totals(drawing.items))),
+        ],
+        withQuery(`#/halls/${newKey()}`, { template: name, then }),
+      ),
+    );
   });
-  const actions = [choose, button([icon("sheet"), t("hall.import.list")], () => importSeatList((plan) => openPlan(plan)))];
-  return [h("ul", { class: "hall-cards" }, cards), panel({ title: t("hall.import"), icon: "upload", hint: t("hall.import.hint"), actions }, chooser, outcome)];
+  const actions = [
+    choose,
+    button([icon("sheet"), t("hall.import.list")], () => importSeatList((plan) => openPlan(plan))),
+  ];
+  return [
+    h("ul", { class: "hall-cards" }, cards),
+    panel({ title: t("hall.import"), icon: "upload", hint: t("hall.import.hint"), actions }, chooser, outcome),
+  ];
 }
 
 /** @param {Page} page @param {Api["HallSummary"] | undefined} saved @param {Draft | undefined} draft */
 function hallCard({ session, signal, reload }, saved, draft) {
   const [id, name] = [saved?.hall_id ?? draft?.id ?? "", saved?.name ?? draft?.drawing.name ?? ""];
   const load = async () => (saved || !draft ? loadHall(id, signal) : draft);
-  const preview = async () => tell(name, h("div", { class: "wide" }, await hallPreview(`${hallPath(id)}/layout`, signal).catch((error) => problemBox(error, null))));
-  const copy = () => ask(t("hall.duplicate"), input(t("hall.name"), "name", { required: true, maxlength: NAME_MAX, value: t("hall.copy", { name }) }), async (given, key) => {
-    const { organiser, drawing } = await load();
-    await storeHall({ id: key, version: 0, organiser, drawing: { ...drawing, name: given.name } });
-    await reload();
-  });
-  const remove = () => ask(t("hall.delete", { name }), quiet(t("hall.delete.hint")), async (_, key) => {
-    if (saved) await send("DELETE", hallPath(id), undefined, key).catch((error) => error.reason === "UNKNOWN_HALL" || Promise.reject(error));
-    new Drafts(session).discard(id);
-    await reload();
-  }, submit(t("delete"), "danger"));
+  const preview = async () =>
+    tell(
+      name,
+      h(
+        "div",
+        { class: "wide" },
+        await hallPreview(`${hallPath(id)}/layout`, signal).catch((error) => problemBox(error, null)),
+      ),
+    );
+  const copy = () =>
+    ask(
+      t("hall.duplicate"),
+      input(t("hall.name"), "name", { required: true, maxlength: NAME_MAX, value: t("hall.copy", { name }) }),
+      async (given, key) => {
+        const { organiser, drawing } = await load();
+        await storeHall({ id: key, version: 0, organiser, drawing: { ...drawing, name: given.name } });
+        await reload();
+      },
+    );
+  const remove = () =>
+    ask(
+      t("hall.delete", { name }),
+      quiet(t("hall.delete.hint")),
+      async (_, key) => {
+        if (saved)
+          await send("DELETE", hallPath(id), undefined, key).catch(
+            (error) => error.reason === "UNKNOWN_HALL" || Promise.reject(error),
+          );
+        new Drafts(session).discard(id);
+        await reload();
+      },
+      submit(t("delete"), "danger"),
+    );
   const hasPlaces = saved && saved.seats + saved.standing > 0;
-  return h("li", {},
-    link([
-      thumbnail(async () => (await load()).drawing, signal), h("strong", {}, name), draft && badge(t("hall.unsaved"), "warn"),
-      h("small", {}, !session.organiser && saved?.organiser && `${saved.organiser} · `, capacity(saved ?? totals(draft?.drawing.items ?? []))),
-    ], `#/halls/${id}`),
-    bar(hasPlaces && [link(t("hall.use"), `#/new?hall=${id}`, "button small"), iconButton("eye", t("hall.preview", { name }), preview)],
-      saved && iconButton("copy", t("hall.duplicate.named", { name }), copy), iconButton("trash", t("hall.delete", { name }), remove)));
+  return h(
+    "li",
+    {},
+    link(
+      [
+        thumbnail(async () => (await load()).drawing, signal),
+        h("strong", {}, name),
+        draft && badge(t("hall.unsaved"), "warn"),
+        h(
+          "small",
+          {},
+          !session.organiser && saved?.organiser && `${saved.organiser} · `,
+          capacity(saved ?? totals(draft?.drawing.items ?? [])),
+        ),
+      ],
+      `#/halls/${id}`,
+    ),
+    bar(
+      hasPlaces && [
+        link(t("hall.use"), `#/new?hall=${id}`, "button small"),
+        iconButton("eye", t("hall.preview", { name }), preview),
+      ],
+      saved && iconButton("copy", t("hall.duplicate.named", { name }), copy),
+      iconButton("trash", t("hall.delete", { name }), remove),
+    ),
+  );
 }
 
 /** @param {Page} page */
@@ -112,8 +179,16 @@ async function list(page) {
   const { halls } = await get("/v1/halls", page.signal);
   const drafts = new Drafts(page.session).all();
   const cards = [
-    ...drafts.filter(({ id }) => !halls.some(({ hall_id }) => hall_id === id)).map((draft) => hallCard(page, undefined, draft)),
-    ...halls.map((hall) => hallCard(page, hall, drafts.find(({ id }) => id === hall.hall_id))),
+    ...drafts
+      .filter(({ id }) => !halls.some(({ hall_id }) => hall_id === id))
+      .map((draft) => hallCard(page, undefined, draft)),
+    ...halls.map((hall) =>
+      hallCard(
+        page,
+        hall,
+        drafts.find(({ id }) => id === hall.hall_id),
+      ),
+    ),
   ];
   const create = link([icon("plus"), t("hall.new")], "#/halls/new", "button primary");
   if (!cards.length) return empty("seat", t("hall.none"), t("hall.list.hint"), create);

@@ -16,39 +16,82 @@ import { newEventLink } from "./catalogue.js";
 const ROWS_MAX = 6;
 
 /** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
-const DEALT_WITH = { unmatched_money: "/payments", refunds_owed: "/payments", unpaid_debts: "/reports?report=settlement",
-  unusual_orders: "/orders", post_set_aside: "/orders", room_shut: "/queue" };
+const DEALT_WITH = {
+  unmatched_money: "/payments",
+  refunds_owed: "/payments",
+  unpaid_debts: "/reports?report=settlement",
+  unusual_orders: "/orders",
+  post_set_aside: "/orders",
+  room_shut: "/queue",
+};
 
 /** @param {Api["Attention"]} attention */
 function matters({ matters, matters_in_all, events_elsewhere }) {
   /** @param {string} what @param {string} where @param {string} href */
   const item = (what, where, href) =>
-    h("li", {}, link([icon("alert"), h("span", { class: "grow" }, h("b", {}, what), h("small", {}, where)), icon("right")], href));
+    h(
+      "li",
+      {},
+      link([icon("alert"), h("span", { class: "grow" }, h("b", {}, what), h("small", {}, where)), icon("right")], href),
+    );
   const items = matters.map(({ what, count, event_id, name, starts_at }) =>
-    item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`));
+    item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`),
+  );
   return [
-    items.length > 0 && panel({ title: t("home.attention") }, h("ul", { class: "matters" }, items),
-      matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all }))),
+    items.length > 0 &&
+      panel(
+        { title: t("home.attention") },
+        h("ul", { class: "matters" }, items),
+        matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all })),
+      ),
     events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
   ];
 }
 
 /** Draws a stage with curved rows of seats. */
 function illustration() {
-  const seats = [0, 1, 2, 3, 4, 5, 6].flatMap((row) => Array.from({ length: 5 + Math.ceil(row * 0.6) }, (_, seat) => {
-    const radius = 130 + row * 19;
-    const angle = ((seat + 1) * 16) / radius;
-    return [-1, 1].map((side) =>
-      svg("circle", { cx: side * radius * Math.sin(angle), cy: radius * Math.cos(angle) - 60, r: 5.5, opacity: (seat * 5 + row * 3 + side + 1) % 8 >= row ? 0.9 : 0.2 }));
-  }));
-  return svg("svg", { viewBox: "-150 0 300 195", "aria-hidden": "true" }, svg("path", { d: "M-56 4h112v22q-56 32-112 0z", opacity: 0.25 }), seats);
+  const seats = [0, 1, 2, 3, 4, 5, 6].flatMap((row) =>
+    Array.from({ length: 5 + Math.ceil(row * 0.6) }, (_, seat) => {
+      const radius = 130 + row * 19;
+      const angle = ((seat + 1) * 16) / radius;
+      return [-1, 1].map((side) =>
+        svg("circle", {
+          cx: side * radius * Math.sin(angle),
+          cy: radius * Math.cos(angle) - 60,
+          r: 5.5,
+          opacity: (seat * 5 + row * 3 + side + 1) % 8 >= row ? 0.9 : 0.2,
+        }),
+      );
+    }),
+  );
+  return svg(
+    "svg",
+    { viewBox: "-150 0 300 195", "aria-hidden": "true" },
+    svg("path", { d: "M-56 4h112v22q-56 32-112 0z", opacity: 0.25 }),
+    seats,
+  );
 }
 
 function welcome() {
-  const steps = [["seat", "hall"], ["calendar", "dates"], ["shop", "sell"]].map(([name, step]) =>
-    h("li", {}, h("span", { class: "emblem" }, icon(name)), h("span", {}, h("b", {}, t(`welcome.${step}`)), h("small", {}, t(`welcome.${step}.hint`)))));
+  const steps = [
+    ["seat", "hall"],
+    ["calendar", "dates"],
+    ["shop", "sell"],
+  ].map(([name, step]) =>
+    h(
+      "li",
+      {},
+      h("span", { class: "emblem" }, icon(name)),
+      h("span", {}, h("b", {}, t(`welcome.${step}`)), h("small", {}, t(`welcome.${step}.hint`))),
+    ),
+  );
   return [
-    h("section", { class: "card welcome" }, h("div", { class: "stack" }, h("h2", {}, t("welcome")), h("ol", {}, steps)), illustration()),
+    h(
+      "section",
+      { class: "card welcome" },
+      h("div", { class: "stack" }, h("h2", {}, t("welcome")), h("ol", {}, steps)),
+      illustration(),
+    ),
     panel({ title: t("home.start") }, starts()),
   ];
 }
@@ -56,31 +99,57 @@ function welcome() {
 /** @param {string} order @param {Api["CataloguePage"]} found */
 function salesPanel(order, { events, total }) {
   const title = t(`order.${order}`);
-  return total > 0 && panel({ title, hint: total > events.length && t("home.partial", { count: events.length }),
-    actions: link([t("home.all"), icon("right")], `#/events?order=${order}`, "button ghost small") },
-    eventList(bySeries(events).slice(0, ROWS_MAX), title));
+  return (
+    total > 0 &&
+    panel(
+      {
+        title,
+        hint: total > events.length && t("home.partial", { count: events.length }),
+        actions: link([t("home.all"), icon("right")], `#/events?order=${order}`, "button ghost small"),
+      },
+      eventList(bySeries(events).slice(0, ROWS_MAX), title),
+    )
+  );
 }
 
 /** @param {Page} page */
 export async function open(page) {
   const { signal, may } = page;
   const [{ total }, problems] = await Promise.all([get("/v1/catalogue?page_size=1", signal), problemList(page, false)]);
-  if (total === 0) return [problems, may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"))];
-  const [attention, sales, calm] = [h("div", { class: "stack live" }), h("div", { class: "stack live" }), h("span", { class: "live" })];
+  if (total === 0)
+    return [problems, may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"))];
+  const [attention, sales, calm] = [
+    h("div", { class: "stack live" }),
+    h("div", { class: "stack live" }),
+    h("span", { class: "live" }),
+  ];
   const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
   page.heading({ subtitle: calm, actions: door || newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {
     /** @type {Api["CataloguePage"][]} */
-    const [hot, upcoming] = await Promise.all(["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)));
+    const [hot, upcoming] = await Promise.all(
+      ["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)),
+    );
     /** @type {Api["Attention"]} */
     const found = await get("/v1/attention", signal);
     refill(attention, found, () => matters(found));
-    refill(calm, found, () => !attention.firstChild && !found.problems?.length && [h("span", { class: "good" }, icon("check")), " ", t("home.calm")]);
-    refill(sales, [hot, upcoming], () => (hot.total + upcoming.total > 0
-      ? [salesPanel("hot", hot), salesPanel("upcoming", upcoming)]
-      : empty("calendar", t("home.idle"), null, link(t("home.all"), "#/events", "button"))));
+    refill(
+      calm,
+      found,
+      () =>
+        !attention.firstChild &&
+        !found.problems?.length && [h("span", { class: "good" }, icon("check")), " ", t("home.calm")],
+    );
+    refill(sales, [hot, upcoming], () =>
+      hot.total + upcoming.total > 0
+        ? [salesPanel("hot", hot), salesPanel("upcoming", upcoming)]
+        : empty("calendar", t("home.idle"), null, link(t("home.all"), "#/events", "button")),
+    );
   });
   // A failed report must not hide what needs attention.
-  const [figures] = await Promise.all([may("money:read") && revenue(page).catch((error) => problemBox(error, page.reload)), watching]);
+  const [figures] = await Promise.all([
+    may("money:read") && revenue(page).catch((error) => problemBox(error, page.reload)),
+    watching,
+  ]);
   return [problems, attention, figures, sales];
 }

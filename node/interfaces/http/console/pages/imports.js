@@ -8,19 +8,35 @@ import { t } from "../text.js";
 
 /** Each kind with its icon, by panel. */
 const KINDS = {
-  lists: [["guests", "users"], ["house-seats", "seat"], ["promo-codes", "tag"]],
-  migration: [["orders", "receipt"], ["season-tickets", "repeat"], ["vouchers", "card"]],
+  lists: [
+    ["guests", "users"],
+    ["house-seats", "seat"],
+    ["promo-codes", "tag"],
+  ],
+  migration: [
+    ["orders", "receipt"],
+    ["season-tickets", "repeat"],
+    ["vouchers", "card"],
+  ],
 };
 
 /** @param {Page} page */
 export function open(page) {
   /** @param {string[]} entry */
   const tile = ([kind, name]) =>
-    h("button", { type: "button", onclick: () => importDialog(page, kind) },
-      h("span", { class: "emblem" }, icon(name)), h("span", {}, h("strong", {}, t(`import.${kind}`)), h("small", {}, t(`import.${kind}.hint`))));
+    h(
+      "button",
+      { type: "button", onclick: () => importDialog(page, kind) },
+      h("span", { class: "emblem" }, icon(name)),
+      h("span", {}, h("strong", {}, t(`import.${kind}`)), h("small", {}, t(`import.${kind}.hint`))),
+    );
   return [
     Object.entries(KINDS).map(([group, kinds]) =>
-      panel({ title: t(`import.${group}`), hint: t(`import.${group}.hint`) }, h("div", { class: "import-kinds" }, kinds.map(tile)))),
+      panel(
+        { title: t(`import.${group}`), hint: t(`import.${group}.hint`) },
+        h("div", { class: "import-kinds" }, kinds.map(tile)),
+      ),
+    ),
     quiet(t("import.promise")),
   ];
 }

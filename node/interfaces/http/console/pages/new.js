@@ -25,19 +25,36 @@ function standingPlan(capacity) {
 }
 
 /** @param {Record<string, string>} given @param {string[]} starts @param {string} key */
-async function create({ name, kind, organiser, venue, address, zone, seating, hall, capacity, mode, hours }, [first, ...others], key) {
+async function create(
+  { name, kind, organiser, venue, address, zone, seating, hall, capacity, mode, hours },
+  [first, ...others],
+  key,
+) {
   if (seating === "hall" && !hall) throw new Error(t("new.hall.needed"));
   const plan = seating === "hall" ? await get(`/v1/halls/${hall}/plan`) : standingPlan(Number(capacity));
-  const about = { name: name.trim(), organiser: organiser?.trim(), venue, address, time_zone: zone, starts_at: momentOf(first, zone), test_mode: mode === "test" };
+  const about = {
+    name: name.trim(),
+    organiser: organiser?.trim(),
+    venue,
+    address,
+    time_zone: zone,
+    starts_at: momentOf(first, zone),
+    test_mode: mode === "test",
+  };
   const ends_at = new Date(Date.parse(about.starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString();
   /** @type {Api["EventSummary"]} */
   const event = await send("POST", "/v1/events", { ...about, ends_at, plan }, key);
   sessionStorage.removeItem(DRAFT);
   // The hall editor has shown the plan's warnings.
-  await setUp({ ...event, plan_warnings: [] }, key, others.length ? `#/series/${event.event_id}/checklist` : "/checklist", async (step) => {
-    await step("PUT", "/listing", { kind, zone, draft: true });
-    if (others.length) await addDates(event, others);
-  });
+  await setUp(
+    { ...event, plan_warnings: [] },
+    key,
+    others.length ? `#/series/${event.event_id}/checklist` : "/checklist",
+    async (step) => {
+      await step("PUT", "/listing", { kind, zone, draft: true });
+      if (others.length) await addDates(event, others);
+    },
+  );
   dispatchEvent(new Event("branding"));
 }
 
@@ -53,52 +70,151 @@ function restore(element, saved) {
 /** @param {Page} page */
 export async function open({ session, signal, params, heading }) {
   /** @type {[{halls: Api["HallSummary"][]}, Api["EventList"], string[]]} */
-  const [saved, { events }, names] = await Promise.all([get("/v1/halls", signal), get("/v1/events", signal), organisers(session, signal)]);
+  const [saved, { events }, names] = await Promise.all([
+    get("/v1/halls", signal),
+    get("/v1/events", signal),
+    organisers(session, signal),
+  ]);
   const halls = saved.halls.filter(({ seats, standing }) => seats + standing > 0);
-  const last = events.filter(({ organiser, venue }) => organiser === names[0] && venue !== t("sample.venue")).sort((a, b) => b.event_id - a.event_id)[0];
-  heading({ back: [t("page.catalogue"), "#/events"], subtitle: t("new.subtitle"), actions: sampleButton([icon("flask"), t("start.sample")], "ghost") });
+  const last = events
+    .filter(({ organiser, venue }) => organiser === names[0] && venue !== t("sample.venue"))
+    .sort((a, b) => b.event_id - a.event_id)[0];
+  heading({
+    back: [t("page.catalogue"), "#/events"],
+    subtitle: t("new.subtitle"),
+    actions: sampleButton([icon("flask"), t("start.sample")], "ghost"),
+  });
 
   function keepDraft() {
     sessionStorage.setItem(DRAFT, JSON.stringify(values(element)));
     if (!session.organiser) rememberOrganiser(values(element).organiser);
   }
-  const draw = h("a", { href: withQuery("#/halls/new", { then: "#/new" }), class: "button" }, icon("plus"), t("start.draw"));
-  const hall = select({ name: "hall", onchange: showHall }, halls.map(({ hall_id, name, seats, standing }) => [hall_id, t("new.hall.option", { name, count: seats + standing })]));
+  const draw = h(
+    "a",
+    { href: withQuery("#/halls/new", { then: "#/new" }), class: "button" },
+    icon("plus"),
+    t("start.draw"),
+  );
+  const hall = select(
+    { name: "hall", onchange: showHall },
+    halls.map(({ hall_id, name, seats, standing }) => [
+      hall_id,
+      t("new.hall.option", { name, count: seats + standing }),
+    ]),
+  );
   const [dates, preview, confirm] = [dateFields(), h("div", { class: "setup-hall" }), submit("")];
-  const seated = h("fieldset", { class: "form" },
-    halls.length ? [h("div", { class: "setup-when" }, field(t("new.hall"), hall), draw), preview] : h("div", { class: "inset" }, empty("seat", t("new.hall.none"), t("new.hall.none.hint"), draw)));
-  const standing = h("fieldset", {}, input(t("new.capacity"), "capacity", { type: "number", min: 1, max: 1000000, required: true }, t("new.capacity.hint")));
+  const seated = h(
+    "fieldset",
+    { class: "form" },
+    halls.length
+      ? [h("div", { class: "setup-when" }, field(t("new.hall"), hall), draw), preview]
+      : h("div", { class: "inset" }, empty("seat", t("new.hall.none"), t("new.hall.none.hint"), draw)),
+  );
+  const standing = h(
+    "fieldset",
+    {},
+    input(
+      t("new.capacity"),
+      "capacity",
+      { type: "number", min: 1, max: 1000000, required: true },
+      t("new.capacity.hint"),
+    ),
+  );
   /** @param {string} name @param {string[][]} options Value and icon. @param {string} [chosen] */
   const cards = (name, options, chosen) =>
-    choices(t(`new.${name}`), name, options.map(([value, symbol]) => ({ value, icon: symbol, label: t(`new.${name}.${value}`), hint: t(`new.${name}.${value}.hint`) })), chosen);
-  const mode = cards("mode", [["test", "flask"], ["real", "ticket"]]);
+    choices(
+      t(`new.${name}`),
+      name,
+      options.map(([value, symbol]) => ({
+        value,
+        icon: symbol,
+        label: t(`new.${name}.${value}`),
+        hint: t(`new.${name}.${value}.hint`),
+      })),
+      chosen,
+    );
+  const mode = cards("mode", [
+    ["test", "flask"],
+    ["real", "ticket"],
+  ]);
   mode.querySelector("input")?.setAttribute("required", "");
 
-  const element = form([
-    panel({ title: t("new.what"), icon: "ticket" },
-      h("div", { class: "setup-when" },
-        input(t("event.name"), "name", { required: true, maxlength: 200, "data-focus": true }),
-        field(t("event.kind"), select({ name: "kind" }, [["", t("new.kind.other")], ...KINDS.map((kind) => [kind, t(`new.kind.${kind}`)])]))),
-      !session.organiser && [
-        input(t("event.organiser"), "organiser", { required: true, maxlength: 200, value: names[0], list: "organisers" }, t("new.organiser.hint")),
-        h("datalist", { id: "organisers" }, names.map((value) => h("option", { value }))),
-      ],
-      mode),
-    panel({ title: t("new.where"), icon: "pin" },
-      h("div", { class: "halves" },
-        input(t("event.venue"), "venue", { maxlength: 200, value: last?.venue }), input(t("event.address"), "address", { maxlength: 200, value: last?.address })),
-      cards("seating", [["hall", "seat"], ["standing", "standing"]], "hall"), seated, standing),
-    panel({ title: t("new.when"), icon: "calendar" }, dates.element,
-      h("div", { class: "halves" },
-        input(t("new.hours"), "hours", { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true }, t("new.hours.hint")),
-        zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone))),
-  ], [confirm, quiet(t("new.next"))], (given, key) => create(given, dates.checked(given.zone), key));
+  const element = form(
+    [
+      panel(
+        { title: t("new.what"), icon: "ticket" },
+        h(
+          "div",
+          { class: "setup-when" },
+          input(t("event.name"), "name", { required: true, maxlength: 200, "data-focus": true }),
+          field(
+            t("event.kind"),
+            select({ name: "kind" }, [
+              ["", t("new.kind.other")],
+              ...KINDS.map((kind) => [kind, t(`new.kind.${kind}`)]),
+            ]),
+          ),
+        ),
+        !session.organiser && [
+          input(
+            t("event.organiser"),
+            "organiser",
+            { required: true, maxlength: 200, value: names[0], list: "organisers" },
+            t("new.organiser.hint"),
+          ),
+          h(
+            "datalist",
+            { id: "organisers" },
+            names.map((value) => h("option", { value })),
+          ),
+        ],
+        mode,
+      ),
+      panel(
+        { title: t("new.where"), icon: "pin" },
+        h(
+          "div",
+          { class: "halves" },
+          input(t("event.venue"), "venue", { maxlength: 200, value: last?.venue }),
+          input(t("event.address"), "address", { maxlength: 200, value: last?.address }),
+        ),
+        cards(
+          "seating",
+          [
+            ["hall", "seat"],
+            ["standing", "standing"],
+          ],
+          "hall",
+        ),
+        seated,
+        standing,
+      ),
+      panel(
+        { title: t("new.when"), icon: "calendar" },
+        dates.element,
+        h(
+          "div",
+          { class: "halves" },
+          input(
+            t("new.hours"),
+            "hours",
+            { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true },
+            t("new.hours.hint"),
+          ),
+          zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone),
+        ),
+      ),
+    ],
+    [confirm, quiet(t("new.next"))],
+    (given, key) => create(given, dates.checked(given.zone), key),
+  );
 
   // Scrolling through the form must not zoom the map.
   preview.addEventListener("wheel", (event) => event.stopPropagation(), { capture: true, passive: true });
   async function showHall() {
     const id = hall.value;
-    const map = id && await hallPreview(`/v1/halls/${id}/layout`, signal).catch((error) => problemBox(error, showHall));
+    const map =
+      id && (await hallPreview(`/v1/halls/${id}/layout`, signal).catch((error) => problemBox(error, showHall)));
     if (id === hall.value) fill(preview, map);
   }
   function update() {
@@ -106,7 +222,10 @@ export async function open({ session, signal, params, heading }) {
     seated.hidden = seated.disabled = !standing.hidden;
     fill(confirm, t("new.create", { count: dates.count() || 1 }));
   }
-  restore(element, { ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"), ...(params.hall && { hall: params.hall, seating: "hall" }) });
+  restore(element, {
+    ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),
+    ...(params.hall && { hall: params.hall, seating: "hall" }),
+  });
   element.addEventListener("input", () => (update(), keepDraft()));
   dates.update();
   update();

@@ -23,24 +23,39 @@ const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
 /** @typedef {import("../seat-map.js").SeatMap} SeatMap */
 
 /** Returns the colours of a way to look at the hall, and what they mean.
- * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[import("../painter.js").Colouring | null, import("../seat-map.js").LegendEntry[]]} */
+ * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[Seating.Colouring | null, import("../seat-map.js").LegendEntry[]]} */
 function colouring(by, { hall }, { runs }) {
   /** @param {string[]} colours @param {string[]} names @param {(seat: number) => number} of Less than 0 is the rest. @param {string} rest
    * @returns {ReturnType<typeof colouring>} */
-  const made = (colours, names, of, rest) =>
-    [{ colours: [REST, ...colours], of: (seat) => of(seat) + 1 }, [...colours, REST].map((colour, at) => [colour, names[at] ?? rest])];
+  const made = (colours, names, of, rest) => [
+    { colours: [REST, ...colours], of: (seat) => of(seat) + 1 },
+    [...colours, REST].map((colour, at) => [colour, names[at] ?? rest]),
+  ];
   if (by === "price") return byPrice(hall);
   if (by === "channel") {
     const channels = [...new Set(runs.map((run) => run[3]))].sort((a, b) => a - b);
     const names = channels.map((channel) => (channel ? `${t("column.channel")} ${channel}` : t("house")));
-    return made(channels.map((_, at) => PALETTE[at % PALETTE.length]), names, (seat) => channels.indexOf(hall.channel[seat]), t("map.unsold"));
+    return made(
+      channels.map((_, at) => PALETTE[at % PALETTE.length]),
+      names,
+      (seat) => channels.indexOf(hall.channel[seat]),
+      t("map.unsold"),
+    );
   }
   if (by === "time") {
     // Fifths of the sales, not of the time: a rush is over in a minute and its tail takes weeks.
-    const limits = runs.length ? HEAT.map((_, at) => runs[Math.ceil(((at + 1) * runs.length) / HEAT.length) - 1][4]) : [];
+    const limits = runs.length
+      ? HEAT.map((_, at) => runs[Math.ceil(((at + 1) * runs.length) / HEAT.length) - 1][4])
+      : [];
     const names = limits.map((limit) => t("map.within", { time: duration((limit - runs[0][4]) / 1000) }));
-    const of = (/** @type {number} */ seat) => limits.findIndex((limit, at) => hall.soldAt[seat] <= limit || at === HEAT.length - 1);
-    return made(HEAT.slice(0, limits.length), names, (seat) => (hall.state[seat] === SOLD ? of(seat) : -1), t("map.unsold"));
+    const of = (/** @type {number} */ seat) =>
+      limits.findIndex((limit, at) => hall.soldAt[seat] <= limit || at === HEAT.length - 1);
+    return made(
+      HEAT.slice(0, limits.length),
+      names,
+      (seat) => (hall.state[seat] === SOLD ? of(seat) : -1),
+      t("map.unsold"),
+    );
   }
   return [null, STATES.map((state) => [state, t(`seat.${state}`)])];
 }
@@ -49,13 +64,27 @@ function colouring(by, { hall }, { runs }) {
 function phaseButtons(page, phase, hasRoom) {
   const { may, path, event } = page;
   /** @param {string} verb @param {string} [look] */
-  const at = (verb, look) => action([icon(verb === "pause" ? verb : "play"), t(`sale.${verb}`)],
-    async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))), look);
+  const at = (verb, look) =>
+    action(
+      [icon(verb === "pause" ? verb : "play"), t(`sale.${verb}`)],
+      async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))),
+      look,
+    );
   /** @param {string} verb */
-  const confirmed = (verb) => button(t(`sale.${verb}`), () =>
-    ask(t(`sale.${verb}`), quiet(t(`sale.${verb}.hint`)), (_, key) => send("POST", `${path}/${verb}`, undefined, key), submit(t(`sale.${verb}`), "danger")));
+  const confirmed = (verb) =>
+    button(t(`sale.${verb}`), () =>
+      ask(
+        t(`sale.${verb}`),
+        quiet(t(`sale.${verb}.hint`)),
+        (_, key) => send("POST", `${path}/${verb}`, undefined, key),
+        submit(t(`sale.${verb}`), "danger"),
+      ),
+    );
   return [
-    may("events:manage") && phase === "announced" && !hasRoom && link([icon("play"), t("sale.open")], `${page.href}/checklist`, "button primary"),
+    may("events:manage") &&
+      phase === "announced" &&
+      !hasRoom &&
+      link([icon("play"), t("sale.open")], `${page.href}/checklist`, "button primary"),
     may("sales:pause") && phase === "open" && at("pause"),
     may("sales:pause") && phase === "paused" && at("resume", "primary"),
     may("events:manage") && (phase === "open" || phase === "paused") && confirmed("close"),
@@ -76,7 +105,11 @@ export async function open(page) {
   let sales = await get(`${path}/seat-sales`, signal);
   let [event, salesAt] = [page.event, now()];
   const ways = ["state", "price", "channel", "time"].map((way) => [way, t(`map.by.${way}`)]);
-  const by = select({ onchange: () => recolour().catch(() => {}) }, ways, page.params.by ?? (event.phase === "announced" ? "price" : "state"));
+  const by = select(
+    { onchange: () => recolour().catch(() => {}) },
+    ways,
+    page.params.by ?? (event.phase === "announced" ? "price" : "state"),
+  );
   async function recolour() {
     if (["channel", "time"].includes(by.value)) {
       salesAt = now();
@@ -96,7 +129,9 @@ export async function open(page) {
   /** @param {number} at */
   const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
   const [soldCurve, waitingCurve] = [curve(t("places.sold"), { x }), curve(t("queue.waiting"), { x })];
-  const waitingCard = Object.assign(panel({ title: t("page.queue"), icon: "users" }, room, waitingCurve.element), { hidden: true });
+  const waitingCard = Object.assign(panel({ title: t("page.queue"), icon: "users" }, room, waitingCurve.element), {
+    hidden: true,
+  });
   /** @type {Api["Queue"] | null} */
   let queue = event.has_waiting_room ? await getUnless("NO_ROOM", `${path}/queue`, signal) : null;
   let [revenue, revenueRevision] = ["–", -1];
@@ -105,7 +140,10 @@ export async function open(page) {
     const { revision } = event;
     if (revision === revenueRevision) return;
     /** @type {Api["Table"]} */
-    const report = await get(withQuery("/v1/reports/accounting", { events: event.event_id, test_mode: event.test_mode }), signal);
+    const report = await get(
+      withQuery("/v1/reports/accounting", { events: event.event_id, test_mode: event.test_mode }),
+      signal,
+    );
     const [row] = records(report);
     [revenue, revenueRevision] = [row ? decimal(row.gross, row.currency) : "–", revision];
     show();
@@ -113,14 +151,17 @@ export async function open(page) {
 
   function show() {
     const { seats, orders, phase } = event;
-    fill(counts, stats([
-      ...(may("money:read") ? [{ label: t("overview.revenue"), value: revenue, icon: "money" }] : []),
-      { label: t("places.sold"), value: number(seats.sold), icon: "ticket" },
-      { label: t("places.free"), value: number(seats.free), icon: "seat" },
-      { label: t("places.held"), value: number(seats.held), icon: "clock" },
-      { label: t("places.blocked"), value: number(seats.blocked), icon: "lock" },
-      { label: t("column.orders"), value: number(orders), icon: "receipt" },
-    ]));
+    fill(
+      counts,
+      stats([
+        ...(may("money:read") ? [{ label: t("overview.revenue"), value: revenue, icon: "money" }] : []),
+        { label: t("places.sold"), value: number(seats.sold), icon: "ticket" },
+        { label: t("places.free"), value: number(seats.free), icon: "seat" },
+        { label: t("places.held"), value: number(seats.held), icon: "clock" },
+        { label: t("places.blocked"), value: number(seats.blocked), icon: "lock" },
+        { label: t("column.orders"), value: number(orders), icon: "receipt" },
+      ]),
+    );
     refill(actions, [phase, Boolean(queue)], () => phaseButtons(page, phase, Boolean(queue)));
   }
   page.follow(["seats", "queue"], {
@@ -132,8 +173,14 @@ export async function open(page) {
       show();
       if (!queue) return;
       const { phase, opens_at, released } = queue;
-      fill(room, figures([[t("queue.waiting"), number(queue.waiting)], [t("queue.released"), number(released)]]),
-        phase === "gathering" && quiet(t("queue.opens"), " ", moment(opens_at, zone)));
+      fill(
+        room,
+        figures([
+          [t("queue.waiting"), number(queue.waiting)],
+          [t("queue.released"), number(released)],
+        ]),
+        phase === "gathering" && quiet(t("queue.opens"), " ", moment(opens_at, zone)),
+      );
     },
     beat(at) {
       map.readers.beat();
@@ -141,7 +188,8 @@ export async function open(page) {
       if (queue && waiting.push([at, queue.waiting]) > 3600) waiting.shift();
       soldCurve.show([{ name: t("places.sold"), points: event.orders ? sold : [] }]);
       if (queue) waitingCurve.show([{ name: t("queue.waiting"), points: waiting }]);
-      if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000) recolour().catch(() => {});
+      if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000)
+        recolour().catch(() => {});
     },
   });
   show();
@@ -151,11 +199,31 @@ export async function open(page) {
   return [
     event.note && h("p", { class: "note" }, event.note),
     counts,
-    h("div", { class: "split" },
-      card(null, h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning), map.element, picking?.element),
-      h("div", { class: "stack" },
-        panel({ title: t("report.sales"), icon: "chart", actions: may("money:read") && link([t("page.reports"), icon("right")], `${page.href}/reports`, "button ghost small") },
-          h("div", { class: "live" }, soldCurve.element)),
-        waitingCard, map.hall.size > 0 && houseSeats(page, map))),
+    h(
+      "div",
+      { class: "split" },
+      card(
+        null,
+        h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning),
+        map.element,
+        picking?.element,
+      ),
+      h(
+        "div",
+        { class: "stack" },
+        panel(
+          {
+            title: t("report.sales"),
+            icon: "chart",
+            actions:
+              may("money:read") &&
+              link([t("page.reports"), icon("right")], `${page.href}/reports`, "button ghost small"),
+          },
+          h("div", { class: "live" }, soldCurve.element),
+        ),
+        waitingCard,
+        map.hall.size > 0 && houseSeats(page, map),
+      ),
+    ),
   ];
 }

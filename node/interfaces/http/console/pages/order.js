@@ -18,19 +18,39 @@ import { refundOwed } from "../till/widgets.js";
 function amounts({ order, tariff }) {
   /** @param {number} minor */
   const amount = (minor) => money(minor, tariff);
-  const balances = { returned: order.returned - order.refund_owed, owed: order.refund_owed, due: order.refund_due, kept: order.kept };
+  const balances = {
+    returned: order.returned - order.refund_owed,
+    owed: order.refund_owed,
+    due: order.refund_due,
+    kept: order.kept,
+  };
   const reference = order.payment_reference;
   return [
-    order.currency && order.tickets.length > 0 && h("div", { class: "inset" },
-      order.tickets.map(({ place, price }) => line(seatName(place), amount(price ?? 0))),
-      order.fees.map((fee) => line(fee.name, amount(fee.amount))),
-      order.resale_premium > 0 && line(t("order.premium"), amount(order.resale_premium)),
-      line(t("total"), amount(order.total + order.resale_premium), "sum"),
-      order.tax > 0 && line(t("price.tax"), amount(order.tax), "quiet")),
-    h("div", {},
-      Object.entries(balances).map(([name, minor]) => minor > 0 && h("p", {}, t(`order.${name}`, { amount: amount(minor) }))),
-      reference && quiet(t("order.payment", { reference: word(has(`order.payment.${reference}`) ? "order.payment" : "till.method", reference) })),
-      order.receipts.map(({ destination, text }) => quiet(`${destination}: ${text}`))),
+    order.currency &&
+      order.tickets.length > 0 &&
+      h(
+        "div",
+        { class: "inset" },
+        order.tickets.map(({ place, price }) => line(seatName(place), amount(price ?? 0))),
+        order.fees.map((fee) => line(fee.name, amount(fee.amount))),
+        order.resale_premium > 0 && line(t("order.premium"), amount(order.resale_premium)),
+        line(t("total"), amount(order.total + order.resale_premium), "sum"),
+        order.tax > 0 && line(t("price.tax"), amount(order.tax), "quiet"),
+      ),
+    h(
+      "div",
+      {},
+      Object.entries(balances).map(
+        ([name, minor]) => minor > 0 && h("p", {}, t(`order.${name}`, { amount: amount(minor) })),
+      ),
+      reference &&
+        quiet(
+          t("order.payment", {
+            reference: word(has(`order.payment.${reference}`) ? "order.payment" : "till.method", reference),
+          }),
+        ),
+      order.receipts.map(({ destination, text }) => quiet(`${destination}: ${text}`)),
+    ),
   ];
 }
 
@@ -38,9 +58,18 @@ function amounts({ order, tariff }) {
 async function ticketList(view, places) {
   const { page, path, order, tariff } = view;
   if (!order.tickets.length) return empty("ticket", t("order.empty"), t("order.empty.hint", { places }));
-  if (page.may("counter:sell")) return tickets(page, tariff, await get(`${path}/tickets`, page.signal), (ticket) => ticketActions(view, ticket));
-  return table(t("column.tickets"), ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)),
-    order.tickets.map((ticket) => [ticket.typed_number, seatName(ticket.place), typeName(tariff, ticket.ticket_type), ticket.holder]));
+  if (page.may("counter:sell"))
+    return tickets(page, tariff, await get(`${path}/tickets`, page.signal), (ticket) => ticketActions(view, ticket));
+  return table(
+    t("column.tickets"),
+    ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)),
+    order.tickets.map((ticket) => [
+      ticket.typed_number,
+      seatName(ticket.place),
+      typeName(tariff, ticket.ticket_type),
+      ticket.holder,
+    ]),
+  );
 }
 
 /** @param {Page} page */
@@ -49,25 +78,47 @@ export async function open(page) {
   const path = `${page.path}/orders/${encodeURIComponent(page.rest)}`;
   const listed = withQuery("/v1/reports/orders", { event: page.event.event_id, q: page.rest });
   /** @type {[Api["Case"], Api["Tariff"], Api["Table"]]} */
-  const [order, tariff, rows] = await Promise.all([get(path, signal), get(`${page.path}/tariff`, signal), get(listed, signal)]);
+  const [order, tariff, rows] = await Promise.all([
+    get(path, signal),
+    get(`${page.path}/tariff`, signal),
+    get(listed, signal),
+  ]);
   const row = records(rows).find(({ order_id }) => order_id === order.order_id) ?? {};
   const view = { page, path, order, tariff };
   const [owed, charges, refunds, list, history] = await Promise.all([
-    refundOwed(view), orderCharges(view), refundButtons(view), ticketList(view, row.places ?? ""), timeline(view, row.partner === "house" ? t("house") : row.partner),
+    refundOwed(view),
+    orderCharges(view),
+    refundButtons(view),
+    ticketList(view, row.places ?? ""),
+    timeline(view, row.partner === "house" ? t("house") : row.partner),
   ]);
   const head = {
-    title: t("order.title", { number: String(row.number ?? "") }), icon: "receipt", hint: moment(row.placed_at, page.zone),
-    actions: history.endsInExchange && !order.tickets.length ? badge(t("timeline.exchanged")) : badge(word("state", order.state), STATE_TONES[order.state]),
+    title: t("order.title", { number: String(row.number ?? "") }),
+    icon: "receipt",
+    hint: moment(row.placed_at, page.zone),
+    actions:
+      history.endsInExchange && !order.tickets.length
+        ? badge(t("timeline.exchanged"))
+        : badge(word("state", order.state), STATE_TONES[order.state]),
   };
   return [
     owed,
     order.is_disputed && callout("bad", t("order.disputed")),
-    h("div", { class: "split" },
-      h("div", { class: "stack" },
+    h(
+      "div",
+      { class: "split" },
+      h(
+        "div",
+        { class: "stack" },
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
         charges,
-        panel({ title: t("column.tickets"), icon: "ticket" },
-          page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })), list)),
-      h("div", { class: "stack" }, buyer(view, row), history.element)),
+        panel(
+          { title: t("column.tickets"), icon: "ticket" },
+          page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })),
+          list,
+        ),
+      ),
+      h("div", { class: "stack" }, buyer(view, row), history.element),
+    ),
   ];
 }

@@ -16,43 +16,62 @@ const REFUNDS_MAX = 1000;
 
 /** Rewrites a seat as a ticket prints it, in either language, to the label that the search knows. @param {string} typed */
 function withSeatLabel(typed) {
-  const parts = /^(.+?)[, ]+row (.+?)[, ]+seat (\S+)$/i.exec(typed.trim()) ?? /^(.+) (\S+) ?排 ?(\S+) ?座$/.exec(typed.trim());
+  const parts =
+    /^(.+?)[, ]+row (.+?)[, ]+seat (\S+)$/i.exec(typed.trim()) ?? /^(.+) (\S+) ?排 ?(\S+) ?座$/.exec(typed.trim());
   return parts ? parts.slice(1).join("/") : typed;
 }
 
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
   /** @type {Api["UnusualList"]} */
-  const { orders } = await getUnless("FORBIDDEN", `${path}/unusual`, signal) ?? { orders: [] };
+  const { orders } = (await getUnless("FORBIDDEN", `${path}/unusual`, signal)) ?? { orders: [] };
   const rows = orders.map(({ order_id, at, detail }) => [link(detail, `${href}/orders/${order_id}`), moment(at, zone)]);
-  const review = (/** @type {string} */ key) => send("POST", `${path}/unusual/review`, { through: orders.at(-1)?.number }, key).then(reload);
-  return orders.length > 0 && card(t("matter.unusual_orders", { count: orders.length }),
-    table(t("page.orders"), [t("orders.why"), t("column.placed_at")], rows), may("orders:manage") && bar(action(t("orders.reviewed"), review)));
+  const review = (/** @type {string} */ key) =>
+    send("POST", `${path}/unusual/review`, { through: orders.at(-1)?.number }, key).then(reload);
+  return (
+    orders.length > 0 &&
+    card(
+      t("matter.unusual_orders", { count: orders.length }),
+      table(t("page.orders"), [t("orders.why"), t("column.placed_at")], rows),
+      may("orders:manage") && bar(action(t("orders.reviewed"), review)),
+    )
+  );
 }
 
 /** Refunds the paid orders that a filter finds. The dialog counts and sums them first, and only those are refunded.
  * @param {Page} page @param {Record<string, unknown>} filter */
 async function refundAll({ path, reload }, filter) {
   /** @type {[Api["Table"], Api["Tariff"]]} */
-  const [found, tariff] = await Promise.all([get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })), get(`${path}/tariff`)]);
+  const [found, tariff] = await Promise.all([
+    get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })),
+    get(`${path}/tariff`),
+  ]);
   if (found.next_page) throw new Error(t("orders.refund.many", { count: REFUNDS_MAX }));
   const paths = records(found).map(({ order_id }) => `${path}/orders/${order_id}`);
   let [sum, done, hasReasons] = [0, 0, true];
   for (const one of paths) sum += /** @type {Api["Worth"]} */ (await get(`${one}/take-back`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
-  ask(t("orders.refund"), [quiet(t("order.refund.hint")), reasonField(), progress], async ({ reason }, key) => {
-    // After a failure it goes on with the order that failed. One that somebody has refunded meanwhile is passed over.
-    for (; done < paths.length; done++) {
-      const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch((error) => {
-        if (error.reason !== "ORDER_CANCELLED") throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
-      });
-      if (refunded?.warnings?.length) hasReasons = false;
-      fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
-    }
-    notify(t(hasReasons ? "done" : "order.reason.lost"));
-    reload();
-  }, submit(label, "danger"));
+  ask(
+    t("orders.refund"),
+    [quiet(t("order.refund.hint")), reasonField(), progress],
+    async ({ reason }, key) => {
+      // After a failure it goes on with the order that failed. One that somebody has refunded meanwhile is passed over.
+      for (; done < paths.length; done++) {
+        const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch(
+          (error) => {
+            if (error.reason !== "ORDER_CANCELLED")
+              throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
+          },
+        );
+        if (refunded?.warnings?.length) hasReasons = false;
+        fill(progress, t("orders.refund.progress", { done: done + 1, all: paths.length }));
+      }
+      notify(t(hasReasons ? "done" : "order.reason.lost"));
+      reload();
+    },
+    submit(label, "danger"),
+  );
 }
 
 /** @param {Page} page */
@@ -70,7 +89,13 @@ export async function open(page) {
   function show() {
     /** @param {Record<string, any>} order */
     const first = (order) => link(`#${order.number}`, `#/events/${order.event_id}/orders/${order.order_id}`);
-    fill(list, reportTable(found, t("page.orders"), { names: ["number", ...names, ...(event ? [] : ["event", "starts_at"])], first }));
+    fill(
+      list,
+      reportTable(found, t("page.orders"), {
+        names: ["number", ...names, ...(event ? [] : ["event", "starts_at"])],
+        first,
+      }),
+    );
     list.querySelector("a")?.toggleAttribute("data-focus", Boolean(params.q));
   }
   function choose() {
@@ -78,26 +103,72 @@ export async function open(page) {
     localStorage.setItem("onsale-columns", JSON.stringify(names));
     show();
   }
-  const choices = found.columns.slice(1).filter(({ name }) => name !== "event" && name !== "starts_at").map(({ name }) => check(word("column", name), name, names.includes(name)));
+  const choices = found.columns
+    .slice(1)
+    .filter(({ name }) => name !== "event" && name !== "starts_at")
+    .map(({ name }) => check(word("column", name), name, names.includes(name)));
   const columns = h("details", { onchange: choose }, h("summary", {}, t("orders.columns")), bar(choices));
-  const states = [["", t("orders.any")], ["paid", word("state", "paid")], ["cancelled", t("orders.ended")]];
+  const states = [
+    ["", t("orders.any")],
+    ["paid", word("state", "paid")],
+    ["cancelled", t("orders.ended")],
+  ];
   show();
   return [
-    filterForm(href,
-      bar(h("input", { type: "search", name: "q", value: params.q, class: "grow", placeholder: t("orders.search"), "aria-label": t("orders.search") }), submit(t("find"), "")),
-      h("details", { open: Boolean(params.state || params.from || params.until) }, h("summary", {}, t("filters")),
-        h("div", { class: "fields" }, field(t("column.state"), select({ name: "state" }, states, params.state)),
-          input(t("from"), "from", { type: "date", value: params.from }), input(t("until"), "until", { type: "date", value: params.until })))),
-    event && await Promise.all([unusual(page), undelivered(page)]),
-    card(null,
+    filterForm(
+      href,
+      bar(
+        h("input", {
+          type: "search",
+          name: "q",
+          value: params.q,
+          class: "grow",
+          placeholder: t("orders.search"),
+          "aria-label": t("orders.search"),
+        }),
+        submit(t("find"), ""),
+      ),
+      h(
+        "details",
+        { open: Boolean(params.state || params.from || params.until) },
+        h("summary", {}, t("filters")),
+        h(
+          "div",
+          { class: "fields" },
+          field(t("column.state"), select({ name: "state" }, states, params.state)),
+          input(t("from"), "from", { type: "date", value: params.from }),
+          input(t("until"), "until", { type: "date", value: params.until }),
+        ),
+      ),
+    ),
+    event && (await Promise.all([unusual(page), undelivered(page)])),
+    card(
+      null,
       found.rows.length
-        ? [h("div", { class: "bar spread" }, columns, bar(exportLinks("/v1/reports/orders", filter, t("column.orders")), exportLinks("/v1/reports/tickets", filter, t("column.tickets")))), list]
+        ? [
+            h(
+              "div",
+              { class: "bar spread" },
+              columns,
+              bar(
+                exportLinks("/v1/reports/orders", filter, t("column.orders")),
+                exportLinks("/v1/reports/tickets", filter, t("column.tickets")),
+              ),
+            ),
+            list,
+          ]
         : Object.keys(params).length > 0 || found.next_page
           ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
           : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
       found.about.events_elsewhere > 0 && quiet(t("elsewhere", { count: found.about.events_elsewhere })),
-      bar(found.next_page && link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"),
-        event && page.may("money:refund") && Object.keys(asked).length > 0 && records(found).some(({ tickets }) => tickets) &&
-          action(t("orders.refund"), () => refundAll(page, filter)))),
+      bar(
+        found.next_page && link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"),
+        event &&
+          page.may("money:refund") &&
+          Object.keys(asked).length > 0 &&
+          records(found).some(({ tickets }) => tickets) &&
+          action(t("orders.refund"), () => refundAll(page, filter)),
+      ),
+    ),
   ];
 }

@@ -11,26 +11,42 @@ import { t } from "../text.js";
 /** @param {Page} page @param {Api["PaymentAccount"]} account @param {boolean} force @param {string} key @returns {Promise<void>} */
 async function remove(page, account, force, key) {
   /** @type {Api["AccountRemoval"]} */
-  const { is_deleted, unfinished_payments, paid_orders } = await send("DELETE", `${pathOf(account.name)}?force=${force}`, undefined, key);
+  const { is_deleted, unfinished_payments, paid_orders } = await send(
+    "DELETE",
+    `${pathOf(account.name)}?force=${force}`,
+    undefined,
+    key,
+  );
   await page.reload();
   if (is_deleted) return notify(t("accounts.deleted"));
   const why = unfinished_payments ? "unfinished" : paid_orders ? "paid" : "unavailable";
   const kept = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
   if (account.is_active || unfinished_payments) return tell(t("accounts.kept.title"), kept);
-  ask(t("accounts.kept.title"), [kept, callout("warn", t("accounts.force.hint"))], (_, again) => remove(page, account, true, again), submit(t("accounts.force"), "danger"));
+  ask(
+    t("accounts.kept.title"),
+    [kept, callout("warn", t("accounts.force.hint"))],
+    (_, again) => remove(page, account, true, again),
+    submit(t("accounts.force"), "danger"),
+  );
 }
 
 /** Makes Stripe send a webhook, and waits until this node has counted one.
  * @param {Page} page @param {Api["PaymentAccount"]} account @param {HTMLElement} outcome */
 async function testWebhook(page, account, outcome) {
-  const read = () => get("/v1/payment-accounts").then((/** @type {Api["PaymentAccounts"]} */ { accounts }) => accounts.find(({ name }) => name === account.name) ?? account);
+  const read = () =>
+    get("/v1/payment-accounts").then(
+      (/** @type {Api["PaymentAccounts"]} */ { accounts }) =>
+        accounts.find(({ name }) => name === account.name) ?? account,
+    );
   const before = await read();
   await send("POST", `${pathOf(account.name)}/test?payment_in=USD`, {});
   fill(outcome, callout("info", t("accounts.ping.waiting")));
   for (let second = 0; second < 30 && !page.signal.aborted; second++) {
     const now = await read();
-    if (now.webhooks_rejected > before.webhooks_rejected) return fill(outcome, callout("bad", t("accounts.rejected", { count: now.webhooks_rejected })));
-    if (now.webhooks_accepted > before.webhooks_accepted) return fill(outcome, callout("good", t("accounts.ping.passed")));
+    if (now.webhooks_rejected > before.webhooks_rejected)
+      return fill(outcome, callout("bad", t("accounts.rejected", { count: now.webhooks_rejected })));
+    if (now.webhooks_accepted > before.webhooks_accepted)
+      return fill(outcome, callout("good", t("accounts.ping.passed")));
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
   return fill(outcome, callout("warn", t("accounts.ping.silent")));
@@ -44,18 +60,45 @@ function card(page, list, account) {
     testButton(outcome, () => send("POST", `${pathOf(name)}/test`, {})),
     (list.platforms || !isConnect(kind)) && [
       button(t("edit"), () => editAccount(page, list, account.organiser, account)),
-      !is_active && action(t("accounts.activate"), (key) => send("PUT", pathOf(name), { is_active: true }, key).then(() => page.reload())),
-      button(t("remove"), () => ask(titleOf(account), quiet(t("accounts.remove.hint")), (_, key) => remove(page, account, false, key), submit(t("remove"), "danger")), "ghost danger"),
+      !is_active &&
+        action(t("accounts.activate"), (key) =>
+          send("PUT", pathOf(name), { is_active: true }, key).then(() => page.reload()),
+        ),
+      button(
+        t("remove"),
+        () =>
+          ask(
+            titleOf(account),
+            quiet(t("accounts.remove.hint")),
+            (_, key) => remove(page, account, false, key),
+            submit(t("remove"), "danger"),
+          ),
+        "ghost danger",
+      ),
     ],
   ];
-  const element = panel({ title: titleOf(account), icon: "card", hint: name, actions },
-    bar(badge(t(is_active ? "accounts.active" : "accounts.inactive"), is_active ? "dot good" : "dot warn"), accepted > 0 && badge(t("accounts.accepted", { count: accepted }))),
+  const element = panel(
+    { title: titleOf(account), icon: "card", hint: name, actions },
+    bar(
+      badge(t(is_active ? "accounts.active" : "accounts.inactive"), is_active ? "dot good" : "dot warn"),
+      accepted > 0 && badge(t("accounts.accepted", { count: accepted })),
+    ),
     !account.is_usable && callout("bad", t("accounts.unusable")),
     rejected > 0 && callout("warn", t("accounts.rejected", { count: rejected })),
-    kind === "stripe_connect" && quiet(t("accounts.fee", { id: settings.account_id, percent: (settings.fee_percent ?? "0").replace(/[ %]+$/, ""), fixed: settings.fee_fixed ?? "0" })),
+    kind === "stripe_connect" &&
+      quiet(
+        t("accounts.fee", {
+          id: settings.account_id,
+          percent: (settings.fee_percent ?? "0").replace(/[ %]+$/, ""),
+          fixed: settings.fee_fixed ?? "0",
+        }),
+      ),
     webhook(kind, account.webhook_url),
-    page.may("money:refund") && ["stripe", "stripe_connect"].includes(kind) && bar(action(t("accounts.ping"), () => testWebhook(page, account, outcome))),
-    outcome);
+    page.may("money:refund") &&
+      ["stripe", "stripe_connect"].includes(kind) &&
+      bar(action(t("accounts.ping"), () => testWebhook(page, account, outcome))),
+    outcome,
+  );
   element.dataset.account = name;
   return element;
 }
@@ -65,13 +108,22 @@ export async function open(page) {
   const { params, session, signal } = page;
   /** @type {Api["PaymentAccounts"]} */
   const all = await get("/v1/payment-accounts", signal);
-  const names = [...await organisers(session, signal), ...all.accounts.map((one) => one.organiser)];
+  const names = [...(await organisers(session, signal)), ...all.accounts.map((one) => one.organiser)];
   const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
   /** @type {Api["PaymentAccounts"]} */
-  const { configured } = session.organiser ? all : await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, signal);
+  const { configured } = session.organiser
+    ? all
+    : await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, signal);
   const accounts = all.accounts.filter((one) => one.organiser === organiser || one.kind === "stripe_platform");
   const options = [...new Set([...names, organiser, ""])].map((name) => [name, name || t("settings.unnamed")]);
-  const chooser = select({ onchange: () => (location.hash = `#/payment-accounts?${new URLSearchParams({ ...params, organiser: chooser.value })}`) }, options, organiser);
+  const chooser = select(
+    {
+      onchange: () =>
+        (location.hash = `#/payment-accounts?${new URLSearchParams({ ...params, organiser: chooser.value })}`),
+    },
+    options,
+    organiser,
+  );
   page.heading({
     back: params.then?.startsWith("#/") ? [t("page.checklist"), params.then] : undefined,
     actions: [
@@ -79,8 +131,12 @@ export async function open(page) {
       page.may("money:refund") && button(t("accounts.add"), () => editAccount(page, all, organiser), "primary"),
     ],
   });
-  return h("div", { class: "stack" },
+  return h(
+    "div",
+    { class: "stack" },
     configured.length > 0 && callout("info", t("accounts.configured", { names: configured.join(", ") })),
-    accounts.length ? [quiet(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
-      : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))));
+    accounts.length
+      ? [quiet(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
+      : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))),
+  );
 }

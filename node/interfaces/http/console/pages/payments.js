@@ -13,23 +13,54 @@ const SHOWN_MAX = 50;
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["Payments"]} list */
 function attention(page, tariff, { payments, owing, unmatched }) {
   // The instalments of a transfer are unmatched until they reach the price.
-  const charges = payments.flatMap((payment) => payment.charges
-    .filter((one) => one.refund_due > 0 || (one.state === "unmatched" && (payment.state !== "processing" || one.currency !== payment.currency)))
-    .map((charge) => ({ payment, charge, isAutomatic: charge.refund_due > 0 && !charge.stopped_refunds.length && !charge.delayed_refunds.length })));
+  const charges = payments.flatMap((payment) =>
+    payment.charges
+      .filter(
+        (one) =>
+          one.refund_due > 0 ||
+          (one.state === "unmatched" && (payment.state !== "processing" || one.currency !== payment.currency)),
+      )
+      .map((charge) => ({
+        payment,
+        charge,
+        isAutomatic: charge.refund_due > 0 && !charge.stopped_refunds.length && !charge.delayed_refunds.length,
+      })),
+  );
   const shown = charges.sort((one, other) => Number(one.isAutomatic) - Number(other.isAutomatic)).slice(0, SHOWN_MAX);
-  return panel({ title: t("payments.attention"), icon: shown.length ? "alert" : "check" },
-    shown.length ? shown.map(({ payment, charge }) => chargeItem(page, tariff, payment, charge)) : quiet(t("money.calm")),
-    charges.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: Math.max(charges.length, owing + unmatched) })));
+  return panel(
+    { title: t("payments.attention"), icon: shown.length ? "alert" : "check" },
+    shown.length
+      ? shown.map(({ payment, charge }) => chargeItem(page, tariff, payment, charge))
+      : quiet(t("money.calm")),
+    charges.length > SHOWN_MAX &&
+      quiet(t("first.of", { shown: SHOWN_MAX, all: Math.max(charges.length, owing + unmatched) })),
+  );
 }
 
 /** @param {"refused" | "pending"} kind @param {Api["Tariff"]} tariff @param {Api["Payment"][]} payments */
 function listed(kind, tariff, payments) {
   const [title, columns] = [t(`payments.${kind}`), kind === "refused" ? 4 : 3];
   const headings = [t("column.order_id"), t("payments.account"), `#${t("payments.amount")}`, t("payments.reason")];
-  const rows = payments.slice(0, SHOWN_MAX).map((one) => [h("code", {}, one.order_id), providerName(one.provider), amountOf(one.amount, one, tariff), one.refusal]);
-  return rows.length > 0 && panel({ title, icon: kind === "refused" ? "card" : "clock", hint: t(`payments.${kind}.hint`) },
-    table(title, headings.slice(0, columns), rows.map((row) => row.slice(0, columns))),
-    payments.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: payments.length })));
+  const rows = payments
+    .slice(0, SHOWN_MAX)
+    .map((one) => [
+      h("code", {}, one.order_id),
+      providerName(one.provider),
+      amountOf(one.amount, one, tariff),
+      one.refusal,
+    ]);
+  return (
+    rows.length > 0 &&
+    panel(
+      { title, icon: kind === "refused" ? "card" : "clock", hint: t(`payments.${kind}.hint`) },
+      table(
+        title,
+        headings.slice(0, columns),
+        rows.map((row) => row.slice(0, columns)),
+      ),
+      payments.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: payments.length })),
+    )
+  );
 }
 
 /** @param {Page} page */
@@ -37,10 +68,19 @@ export async function open(page) {
   const { path, href, signal, may } = page;
   /** @type {[Api["Payments"], Api["Tariff"]]} */
   const [list, tariff] = await Promise.all([get(`${path}/payments`, signal), get(`${path}/tariff`, signal)]);
-  page.heading({ actions: may("events:manage") && link(t("terms.tab.payments"), `${href}/prices?tab=payments`, "button") });
-  return h("div", { class: "stack payments" },
+  page.heading({
+    actions: may("events:manage") && link(t("terms.tab.payments"), `${href}/prices?tab=payments`, "button"),
+  });
+  return h(
+    "div",
+    { class: "stack payments" },
     attention(page, tariff, list),
     await transfersPanel(page, tariff),
-    listed("pending", tariff, list.payments.filter(({ state, provider }) => state === "processing" && provider !== "bank_transfer")),
-    listed("refused", tariff, list.refused));
+    listed(
+      "pending",
+      tariff,
+      list.payments.filter(({ state, provider }) => state === "processing" && provider !== "bank_transfer"),
+    ),
+    listed("refused", tariff, list.refused),
+  );
 }

@@ -17,12 +17,24 @@ export async function open(page) {
   if (may("events:manage")) return termsEditor(page);
   /** @type {[Api["Prices"] | null, Api["Tariff"], Api["Layout"], Api["PolicyFile"] | null]} */
   const [current, tariff, { categories }, policy] = await Promise.all([
-    getUnless("NO_PRICES", `${path}/prices`, signal), get(`${path}/tariff`, signal), get(`${path}/layout?form=positions`, signal),
+    getUnless("NO_PRICES", `${path}/prices`, signal),
+    get(`${path}/tariff`, signal),
+    get(`${path}/layout?form=positions`, signal),
     may("money:read") ? get(`${path}/policy`, signal) : null,
   ]);
   const headings = [t("terms.band"), ...tariff.types.map(({ ticket_type }) => `#${typeName(tariff, ticket_type)}`)];
-  const rows = tariff.prices.map((prices, at) => [categories[at].name, ...prices.map((price) => (price === null ? "–" : money(price, tariff)))]);
-  return h("div", { class: "narrow" }, panel({ title: t("terms.current"), icon: "money" },
-    current ? table(t("terms.current"), headings, rows) : empty("money", t("prices.none"), t("prices.none.hint")),
-    file(t("terms.file.prices"), current?.file), file(t("terms.file.policy"), policy?.source)));
+  const rows = tariff.prices.map((prices, at) => [
+    categories[at].name,
+    ...prices.map((price) => (price === null ? "–" : money(price, tariff))),
+  ]);
+  return h(
+    "div",
+    { class: "narrow" },
+    panel(
+      { title: t("terms.current"), icon: "money" },
+      current ? table(t("terms.current"), headings, rows) : empty("money", t("prices.none"), t("prices.none.hint")),
+      file(t("terms.file.prices"), current?.file),
+      file(t("terms.file.policy"), policy?.source),
+    ),
+  );
 }

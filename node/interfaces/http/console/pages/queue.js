@@ -11,18 +11,24 @@ import { roomForm } from "../terms/waiting-room.js";
 import { clockAt, duration, moment, momentOf, number, percent, t, time } from "../text.js";
 
 /** @param {string} zone @param {string | number} lobby @param {string | number} opens */
-const timeFields = (zone, lobby, opens) => h("div", { class: "pair" },
-  input(t("queue.lobby"), "lobby", { type: "datetime-local", required: true, value: clockAt(lobby, zone) }, zone),
-  input(t("queue.opens"), "opens", { type: "datetime-local", required: true, value: clockAt(opens, zone) }, zone));
+const timeFields = (zone, lobby, opens) =>
+  h(
+    "div",
+    { class: "pair" },
+    input(t("queue.lobby"), "lobby", { type: "datetime-local", required: true, value: clockAt(lobby, zone) }, zone),
+    input(t("queue.opens"), "opens", { type: "datetime-local", required: true, value: clockAt(opens, zone) }, zone),
+  );
 
 /** @param {Record<string, string>} given @param {string} zone */
 const times = ({ lobby, opens }, zone) => ({ lobby_at: momentOf(lobby, zone), opens_at: momentOf(opens, zone) });
 
 /** @param {number | null} [value] */
-const paceField = (value) => input(t("queue.pace.most"), "pace", { type: "number", min: 1, value }, t("queue.pace.hint"));
+const paceField = (value) =>
+  input(t("queue.pace.most"), "pace", { type: "number", min: 1, value }, t("queue.pace.hint"));
 
 /** @param {boolean} isOn */
-const highDemandField = (isOn) => h("div", {}, check(t("queue.high"), "high_demand", isOn), quiet(t("queue.high.hint")));
+const highDemandField = (isOn) =>
+  h("div", {}, check(t("queue.high"), "high_demand", isOn), quiet(t("queue.high.hint")));
 
 /** @param {Record<string, string>} [message] */
 const messageFields = (message = {}) => [
@@ -41,7 +47,12 @@ function knobs({ path, zone, event }, latest) {
   /** The call sets everything, so the rest is sent as it is. @param {object} changes @param {string} key */
   function set(changes, key) {
     const { paused, closed, per_minute, at_the_desk_max, hold_ms } = latest();
-    return send("PUT", `${path}/queue`, { paused, closed, per_minute, at_the_desk: at_the_desk_max, hold_ms, ...changes }, key);
+    return send(
+      "PUT",
+      `${path}/queue`,
+      { paused, closed, per_minute, at_the_desk: at_the_desk_max, hold_ms, ...changes },
+      key,
+    );
   }
   const { paused, closed, phase, lobby_at, opens_at } = latest();
   const removal = () => [
@@ -50,18 +61,51 @@ function knobs({ path, zone, event }, latest) {
     input(t("queue.partner"), "partner", { type: "number", min: 0 }, t("queue.partner.hint")),
   ];
   return [
-    button(t("queue.pace"), () => ask(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) => set({ per_minute: Number(pace) || null }, key)), "primary"),
+    button(
+      t("queue.pace"),
+      () =>
+        ask(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) =>
+          set({ per_minute: Number(pace) || null }, key),
+        ),
+      "primary",
+    ),
     action(t(paused ? "queue.resume" : "queue.pause"), (key) => set({ paused: !paused }, key)),
     action(t(closed ? "queue.reopen" : "queue.close"), (key) => set({ closed: !closed }, key)),
-    phase === "gathering" && button(t("queue.move"), () =>
-      ask(t("queue.move"), timeFields(zone, lobby_at, opens_at), (given, key) => send("PUT", `${path}/queue/times`, times(given, zone), key))),
-    button(t("queue.message"), () => ask(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
-      send("PUT", `${path}/queue/options`, { message: { en, zh } }, key))),
-    button(t("queue.high"), () => ask(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (given, key) =>
-      send("PUT", `${path}/queue/options`, { high_demand: Boolean(given.high_demand) }, key))),
-    button(t("queue.remove"), () => ask(t("queue.remove"), removal(), ({ visitor, reason, partner }, key) =>
-      send("POST", `${path}/queue/removals`, { visitor, reason: Number(reason), partner_id: partner ? Number(partner) : undefined }, key), submit(t("queue.remove"), "danger"))),
-    event.test_mode && action(t("rehearse"), async (key) => (await send("POST", `${path}/rehearsal`, { visitors: 500 }, key), notify(t("rehearse.coming")))),
+    phase === "gathering" &&
+      button(t("queue.move"), () =>
+        ask(t("queue.move"), timeFields(zone, lobby_at, opens_at), (given, key) =>
+          send("PUT", `${path}/queue/times`, times(given, zone), key),
+        ),
+      ),
+    button(t("queue.message"), () =>
+      ask(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
+        send("PUT", `${path}/queue/options`, { message: { en, zh } }, key),
+      ),
+    ),
+    button(t("queue.high"), () =>
+      ask(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (given, key) =>
+        send("PUT", `${path}/queue/options`, { high_demand: Boolean(given.high_demand) }, key),
+      ),
+    ),
+    button(t("queue.remove"), () =>
+      ask(
+        t("queue.remove"),
+        removal(),
+        ({ visitor, reason, partner }, key) =>
+          send(
+            "POST",
+            `${path}/queue/removals`,
+            { visitor, reason: Number(reason), partner_id: partner ? Number(partner) : undefined },
+            key,
+          ),
+        submit(t("queue.remove"), "danger"),
+      ),
+    ),
+    event.test_mode &&
+      action(
+        t("rehearse"),
+        async (key) => (await send("POST", `${path}/rehearsal`, { visitors: 500 }, key), notify(t("rehearse.coming"))),
+      ),
   ];
 }
 
@@ -79,19 +123,33 @@ export async function open(page) {
 
   function show() {
     const { waiting, outflow_per_s, conversion, phase, paused, closed } = queue;
-    fill(counts, stats([
-      [t("queue.waiting"), number(waiting)],
-      [t("queue.wait"), waiting && outflow_per_s && !paused ? duration(waiting / outflow_per_s) : "–"],
-      [t("queue.rate"), number(Math.round(outflow_per_s * 60))],
-      [t("queue.released"), number(queue.released)],
-      [t("queue.desk"), number(queue.at_the_desk)],
-      [t("queue.conversion"), conversion == null ? "–" : percent(conversion)],
-    ].map(([label, value]) => ({ label, value }))));
-    fill(state, h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)), closed && ` · ${t("queue.closed")}`, queue.high_demand && ` · ${t("queue.high")}`,
-      ` · ${t("queue.lobby")} `, moment(queue.lobby_at, zone), ` · ${t("queue.opens")} `, moment(queue.opens_at, zone));
+    fill(
+      counts,
+      stats(
+        [
+          [t("queue.waiting"), number(waiting)],
+          [t("queue.wait"), waiting && outflow_per_s && !paused ? duration(waiting / outflow_per_s) : "–"],
+          [t("queue.rate"), number(Math.round(outflow_per_s * 60))],
+          [t("queue.released"), number(queue.released)],
+          [t("queue.desk"), number(queue.at_the_desk)],
+          [t("queue.conversion"), conversion == null ? "–" : percent(conversion)],
+        ].map(([label, value]) => ({ label, value })),
+      ),
+    );
+    fill(
+      state,
+      h("strong", {}, t(`queue.phase.${paused ? "paused" : phase}`)),
+      closed && ` · ${t("queue.closed")}`,
+      queue.high_demand && ` · ${t("queue.high")}`,
+      ` · ${t("queue.lobby")} `,
+      moment(queue.lobby_at, zone),
+      ` · ${t("queue.opens")} `,
+      moment(queue.opens_at, zone),
+    );
     refill(buttons, [phase, paused, closed, queue.opens_at, queue.lobby_at], () => [
       may("events:manage") && knobs(page, () => queue),
-      phase === "open" && h("a", { class: "button", href: `${path}/queue/evidence`, download: "evidence.json" }, t("queue.evidence")),
+      phase === "open" &&
+        h("a", { class: "button", href: `${path}/queue/evidence`, download: "evidence.json" }, t("queue.evidence")),
     ]);
   }
   /** @param {string} name @param {(queue: Api["Queue"]) => number} of */
@@ -100,10 +158,19 @@ export async function open(page) {
     queue: (told) => told && ((queue = told), show()),
     beat(at) {
       if (seen.push({ at, queue }) > 3600) seen.shift();
-      people.show([series("queue.waiting", (one) => one.waiting), series("queue.released", (one) => one.released), series("stage.held", (one) => one.released - one.at_the_desk - one.no_shows)]);
+      people.show([
+        series("queue.waiting", (one) => one.waiting),
+        series("queue.released", (one) => one.released),
+        series("stage.held", (one) => one.released - one.at_the_desk - one.no_shows),
+      ]);
       flow.show([series("queue.in", (one) => one.inflow_per_s), series("queue.released", (one) => one.outflow_per_s)]);
     },
   });
   show();
-  return [counts, state, buttons, h("div", { class: "halves live" }, card(t("queue.people"), people.element), card(t("queue.flow"), flow.element))];
+  return [
+    counts,
+    state,
+    buttons,
+    h("div", { class: "halves live" }, card(t("queue.people"), people.element), card(t("queue.flow"), flow.element)),
+  ];
 }

@@ -8,7 +8,19 @@ import { bar, button, card, h, link, quiet, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { dated, money, percent, plainAmount, t, time } from "../text.js";
 
-const REPORTS = ["sales", "channels", "sections", "prices", "pace", "funnel", "heat", "refunds", "settlement", "entries", "returning-buyers"];
+const REPORTS = [
+  "sales",
+  "channels",
+  "sections",
+  "prices",
+  "pace",
+  "funnel",
+  "heat",
+  "refunds",
+  "settlement",
+  "entries",
+  "returning-buyers",
+];
 /** More rows make the page slow, and nobody reads them there. */
 const ROWS_SHOWN = 500;
 
@@ -17,20 +29,37 @@ function picture(name, report) {
   const rows = records(report);
   if (name === "sales" && rows.length > 1) {
     const drawn = curve(t("column.tickets_so_far"), { x: (at) => time(at, report.about.zone, "day") });
-    drawn.show([{ name: t("column.tickets_so_far"), points: rows.map((row) => [Date.parse(row.from), row.tickets_so_far]) }]);
+    drawn.show([
+      { name: t("column.tickets_so_far"), points: rows.map((row) => [Date.parse(row.from), row.tickets_so_far]) },
+    ]);
     return drawn.element;
   }
   if (name !== "pace") return null;
-  const drawn = curve(t("report.pace"), { x: (weeks) => t("report.weeks", { count: Math.abs(weeks) }), y: percent, least: 0.02 });
+  const drawn = curve(t("report.pace"), {
+    x: (weeks) => t("report.weeks", { count: Math.abs(weeks) }),
+    y: percent,
+    least: 0.02,
+  });
   const label = (/** @type {Record<string, any>} */ row) => dated(row.event, row.starts_at);
-  drawn.show([...new Set(rows.map(label))].map((name) => ({ name, points: rows.filter((row) => label(row) === name).map((row) => [-row.weeks_before, row.share_sold ?? 0]) })));
+  drawn.show(
+    [...new Set(rows.map(label))].map((name) => ({
+      name,
+      points: rows.filter((row) => label(row) === name).map((row) => [-row.weeks_before, row.share_sold ?? 0]),
+    })),
+  );
   return drawn.element;
 }
 
 /** @param {Page} page */
 function closePeriod({ path, reload }) {
   const done = () => (notify(t("done")), reload());
-  const close = () => ask(t("money.close"), quiet(t("money.close.hint")), (_, key) => send("POST", `${path}/books/close`, {}, key).then(done), submit(t("money.close"), "danger"));
+  const close = () =>
+    ask(
+      t("money.close"),
+      quiet(t("money.close.hint")),
+      (_, key) => send("POST", `${path}/books/close`, {}, key).then(done),
+      submit(t("money.close"), "danger"),
+    );
   return bar(button(t("money.close"), close));
 }
 
@@ -39,25 +68,52 @@ async function debtsCard({ path, href, signal, may, reload }) {
   /** @type {[Api["DebtList"], Api["Tariff"]]} */
   const [{ debts, count }, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
   const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
-    const markPaid = () => ask(t("debts.paid"), quiet(t("debts.paid.hint", { amount: money(amount, tariff) })),
-      (_, key) => send("POST", `${path}/debts/${debt_id}/paid`, { kind, amount: plainAmount(amount, tariff) }, key).then(reload), submit(t("debts.paid")));
+    const markPaid = () =>
+      ask(
+        t("debts.paid"),
+        quiet(t("debts.paid.hint", { amount: money(amount, tariff) })),
+        (_, key) =>
+          send("POST", `${path}/debts/${debt_id}/paid`, { kind, amount: plainAmount(amount, tariff) }, key).then(
+            reload,
+          ),
+        submit(t("debts.paid")),
+      );
     const what = t(`debts.${kind}`);
-    return [order_id ? link(what, `${href}/orders/${order_id}`) : what, reference, money(amount, tariff), may("money:book") && button(t("debts.paid"), markPaid)];
+    return [
+      order_id ? link(what, `${href}/orders/${order_id}`) : what,
+      reference,
+      money(amount, tariff),
+      may("money:book") && button(t("debts.paid"), markPaid),
+    ];
   });
-  return count > 0 && card(t("debts"), table(t("debts"), [t("order.reason"), t("column.payment_reference"), `#${t("column.owed")}`, ""], rows),
-    count > rows.length && quiet(t("first.of", { shown: rows.length, all: count })));
+  return (
+    count > 0 &&
+    card(
+      t("debts"),
+      table(t("debts"), [t("order.reason"), t("column.payment_reference"), `#${t("column.owed")}`, ""], rows),
+      count > rows.length && quiet(t("first.of", { shown: rows.length, all: count })),
+    )
+  );
 }
 
 /** @param {Page} page @param {string} name */
 async function shown(page, name) {
-  const { params: { step, compare, until }, href, signal } = page;
+  const {
+    params: { step, compare, until },
+    href,
+    signal,
+  } = page;
   const path = name === "returning-buyers" ? `/v1/reports/${name}` : `${page.path}/reports/${name}`;
   /** @type {Api["Table"]} */
   const report = await get(withQuery(path, { step, compare, until }), signal);
   /** @param {string} parameter @param {(string | number)[][]} options */
   const choice = (parameter, options) => {
     const onchange = () => (location.hash = withQuery(`${href}/reports`, { report: name, [parameter]: chosen.value }));
-    const chosen = select({ "aria-label": t(`report.${parameter}`), onchange }, [["", t(`report.${parameter}.usual`)], ...options], page.params[parameter]);
+    const chosen = select(
+      { "aria-label": t(`report.${parameter}`), onchange },
+      [["", t(`report.${parameter}.usual`)], ...options],
+      page.params[parameter],
+    );
     return chosen;
   };
   /** @type {Api["CatalogueEvent"][]} */
@@ -67,29 +123,65 @@ async function shown(page, name) {
   const closed = name === "settlement" ? (await get(`${page.path}/ledger`, signal)).closed : [];
   const { zone, revision, made_at, events_elsewhere } = report.about;
   return [
-    h("div", { class: "bar spread" },
-      bar(name === "sales" && choice("step", ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)])),
-        name === "pace" && choice("compare", comparable.map(({ event_id, name, starts_at }) => [event_id, dated(name, starts_at)])),
-        closed.length > 0 && choice("until", closed.toReversed().map((at) => [at, t("report.until.closed", { time: time(at, zone) })])),
-        name === "heat" && link(t("report.heat.map"), `${href}?by=time`)),
-      exportLinks(path, { step, compare, until })),
-    report.rows.length ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))] : empty("chart", t("report.empty")),
+    h(
+      "div",
+      { class: "bar spread" },
+      bar(
+        name === "sales" &&
+          choice(
+            "step",
+            ["minute", "hour", "day", "week"].map((step) => [step, t(`report.step.${step}`)]),
+          ),
+        name === "pace" &&
+          choice(
+            "compare",
+            comparable.map(({ event_id, name, starts_at }) => [event_id, dated(name, starts_at)]),
+          ),
+        closed.length > 0 &&
+          choice(
+            "until",
+            closed.toReversed().map((at) => [at, t("report.until.closed", { time: time(at, zone) })]),
+          ),
+        name === "heat" && link(t("report.heat.map"), `${href}?by=time`),
+      ),
+      exportLinks(path, { step, compare, until }),
+    ),
+    report.rows.length
+      ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))]
+      : empty("chart", t("report.empty")),
     (report.rows_in_all ?? 0) > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all: report.rows_in_all ?? 0 })),
     events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
-    quiet([time(made_at, zone || page.zone), zone, revision !== null && t("report.revision", { revision })].filter(Boolean).join(" · ")),
+    quiet(
+      [time(made_at, zone || page.zone), zone, revision !== null && t("report.revision", { revision })]
+        .filter(Boolean)
+        .join(" · "),
+    ),
   ];
 }
 
 /** @param {Page} page */
 export async function open(page) {
   const name = REPORTS.includes(page.params.report) ? page.params.report : "sales";
-  const links = REPORTS.map((report) => [t(`report.${report}`), `${page.href}/reports?report=${report}`, report === name]);
+  const links = REPORTS.map((report) => [
+    t(`report.${report}`),
+    `${page.href}/reports?report=${report}`,
+    report === name,
+  ]);
   const { event_id, series_id } = page.event;
-  page.heading({ actions: [link(t("accounting.of.event"), `#/accounting?events=${event_id}`, "button"), series_id && link(t("accounting.of.series"), `#/accounting?series=${event_id}`, "button")] });
+  page.heading({
+    actions: [
+      link(t("accounting.of.event"), `#/accounting?events=${event_id}`, "button"),
+      series_id && link(t("accounting.of.series"), `#/accounting?series=${event_id}`, "button"),
+    ],
+  });
   return [
     chips(t("page.reports"), links),
-    card(t(`report.${name}`), quiet(t(`report.${name}.what`)), await shown(page, name).catch((error) => problemBox(error, page.reload))),
-    name === "settlement" && await debtsCard(page),
+    card(
+      t(`report.${name}`),
+      quiet(t(`report.${name}.what`)),
+      await shown(page, name).catch((error) => problemBox(error, page.reload)),
+    ),
+    name === "settlement" && (await debtsCard(page)),
     name === "settlement" && page.may("money:book") && closePeriod(page),
   ];
 }

@@ -34,18 +34,34 @@ function placeLine(cart, types, place, at) {
   const [name, price, mine] = [seatName(place.name), cart.held?.price, cart.contents.places[at]];
   const [ticket, reason] = [price?.tickets[at], cart.house.get(cart.indexOf(place))];
   /** @param {Place[]} others What replaces this place, which an earlier change may have moved. */
-  const replace = (...others) => cart.change((all) => {
-    const found = all.findIndex((one) => JSON.stringify(one) === JSON.stringify(mine));
-    return { places: all.flatMap((one, index) => (index === found ? others : one)) };
-  });
+  const replace = (...others) =>
+    cart.change((all) => {
+      const found = all.findIndex((one) => JSON.stringify(one) === JSON.stringify(mine));
+      return { places: all.flatMap((one, index) => (index === found ? others : one)) };
+    });
   /** @type {HTMLSelectElement} */
-  const type = select({ "aria-label": `${t("column.ticket_type")} ${name}`, onchange: () => replace({ ...mine, type: type.value }) }, types, mine.type);
+  const type = select(
+    { "aria-label": `${t("column.ticket_type")} ${name}`, onchange: () => replace({ ...mine, type: type.value }) },
+    types,
+    mine.type,
+  );
   const isRemovable = !cart.reservation || cart.contents.places.length > 1;
-  return h("div", { class: "item" },
-    bar(h("strong", { class: "grow" }, name), types.length > 1 && type, isRemovable && iconButton("close", t("sell.remove", { name }), () => replace())),
+  return h(
+    "div",
+    { class: "item" },
+    bar(
+      h("strong", { class: "grow" }, name),
+      types.length > 1 && type,
+      isRemovable && iconButton("close", t("sell.remove", { name }), () => replace()),
+    ),
     reason && h("p", { class: "house-reason" }, t("house.seat", { reason })),
-    price && ticket && !cart.contents.complimentary &&
-      [line(t("price.list"), money(ticket.list, price)), ticket.off.map((off) => line(off.name, money(-off.amount, price), "quiet"))]);
+    price &&
+      ticket &&
+      !cart.contents.complimentary && [
+        line(t("price.list"), money(ticket.list, price)),
+        ticket.off.map((off) => line(off.name, money(-off.amount, price), "quiet")),
+      ],
+  );
 }
 
 /** @param {Page} page */
@@ -59,7 +75,13 @@ export async function open(page) {
     notify(t("reserve.done", { name: body.name }));
   }
 
-  const [whole, notice, trouble, totals, left] = [h("div", { class: "stack" }), h("div"), h("div", { tabindex: -1 }), h("div"), quiet()];
+  const [whole, notice, trouble, totals, left] = [
+    h("div", { class: "stack" }),
+    h("div"),
+    h("div", { tabindex: -1 }),
+    h("div"),
+    quiet(),
+  ];
   let refusedAt = 0;
   const lines = h("div", { class: "sell-lines" });
   const map = await seatMap(page, pick);
@@ -97,10 +119,11 @@ export async function open(page) {
   }
 
   /** @param {Api["Kept"]} blocked */
-  const addHouseSeat = (blocked) => cart.change((kept) => {
-    const next = reasons.seatsOf(blocked).find((seat) => !kept.map(cart.indexOf).includes(seat));
-    return next === undefined ? {} : { places: withSeat(kept, next, blocked) };
-  });
+  const addHouseSeat = (blocked) =>
+    cart.change((kept) => {
+      const next = reasons.seatsOf(blocked).find((seat) => !kept.map(cart.indexOf).includes(seat));
+      return next === undefined ? {} : { places: withSeat(kept, next, blocked) };
+    });
 
   /** @param {unknown} [error] @returns {void} */
   function show(error) {
@@ -110,9 +133,15 @@ export async function open(page) {
     const controls = () => /** @type {HTMLElement[]} */ ([...lines.querySelectorAll("select, button")]);
     const focused = controls().findIndex((control) => control === document.activeElement);
     const wasPaying = paying.element.contains(document.activeElement) || document.activeElement === clear;
-    fill(trouble, Boolean(error) && problemBox(error, null), reservation && callout("info", t("reserve.open", { name: nameOf(reservation) })));
+    fill(
+      trouble,
+      Boolean(error) && problemBox(error, null),
+      reservation && callout("info", t("reserve.open", { name: nameOf(reservation) })),
+    );
     fill(lines, held ? held.places.map((place, at) => placeLine(cart, types, place, at)) : quiet(t("sell.empty")));
-    const unused = held?.unused_codes.map((it) => h("p", { class: "note", role: "status" }, t("sell.unused", { code: it.code, why: t(`skip.${it.reason}`) })));
+    const unused = held?.unused_codes.map((it) =>
+      h("p", { class: "note", role: "status" }, t("sell.unused", { code: it.code, why: t(`skip.${it.reason}`) })),
+    );
     fill(totals, unused, held?.price && sums(held.price));
     fill(clear, t(reservation ? "reserve.leave" : "sell.clear")).hidden = !held;
     if (!cart.isChanging) comp.checked = contents.complimentary;
@@ -128,7 +157,8 @@ export async function open(page) {
   function showLeft() {
     const seconds = Math.max(0, Math.floor((cart.endsAt - Date.now()) / 1000));
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-    if (cart.reservation) fill(left, t("reserve.kept", { time: time(cart.reservation.cart.deadline, page.zone, "day") }));
+    if (cart.reservation)
+      fill(left, t("reserve.kept", { time: time(cart.reservation.cart.deadline, page.zone, "day") }));
     else fill(left, cart.held && (seconds ? t("sell.left", { time: clock }) : t("problem.HOLD_EXPIRED")));
   }
 
@@ -143,15 +173,26 @@ export async function open(page) {
   /** @param {number} count */
   const bestThenPay = (count) => (best(count), paying.focus());
 
-  const bands = hall.categories.length > 1 ? hall.categories.map(({ name }, category) => [JSON.stringify({ category }), name]) : [];
-  const sources = [...(hall.size ? [["{}", t("sell.any")], ...bands] : []), ...hall.areas.map(({ section }) => [JSON.stringify({ section }), hall.sections[section].name])];
+  const bands =
+    hall.categories.length > 1 ? hall.categories.map(({ name }, category) => [JSON.stringify({ category }), name]) : [];
+  const sources = [
+    ...(hall.size ? [["{}", t("sell.any")], ...bands] : []),
+    ...hall.areas.map(({ section }) => [JSON.stringify({ section }), hall.sections[section].name]),
+  ];
   const where = select({ "aria-label": t("column.category"), hidden: sources.length < 2 }, sources);
   const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
   const allTypes = select({ "aria-label": t("sell.types"), hidden: types.length < 2 }, types);
-  allTypes.onchange = () => cart.change((all) => ({ places: all.map((place) => ({ ...place, type: allTypes.value })) }));
+  allTypes.onchange = () =>
+    cart.change((all) => ({ places: all.map((place) => ({ ...place, type: allTypes.value })) }));
   const comp = h("input", { type: "checkbox" });
   comp.onchange = () => cart.change(() => ({ complimentary: comp.checked }));
-  const quantity = h("input", { type: "number", min: 1, max: 100, placeholder: t("sell.quantity"), "aria-label": t("sell.quantity") });
+  const quantity = h("input", {
+    type: "number",
+    min: 1,
+    max: 100,
+    placeholder: t("sell.quantity"),
+    "aria-label": t("sell.quantity"),
+  });
   const isQuantity = () => quantity.value && quantity.reportValidity();
   quantity.onchange = () => isQuantity() && best(quantity.valueAsNumber);
   quantity.onkeydown = (event) => {
@@ -162,26 +203,65 @@ export async function open(page) {
     bestThenPay(count);
   };
   // A click has a `detail`. It leaves the focus alone, so that no keyboard covers a tablet's screen.
-  const quick = [1, 2, 3, 4, 5, 6].map((count) => h("button", {
-    type: "button", "aria-label": t("sell.best.count", { count }), onclick: (/** @type {MouseEvent} */ event) => (event.detail ? best : bestThenPay)(count),
-  }, number(count)));
+  const quick = [1, 2, 3, 4, 5, 6].map((count) =>
+    h(
+      "button",
+      {
+        type: "button",
+        "aria-label": t("sell.best.count", { count }),
+        onclick: (/** @type {MouseEvent} */ event) => (event.detail ? best : bestThenPay)(count),
+      },
+      number(count),
+    ),
+  );
   const areas = hall.areas.map(({ section }) =>
-    button(`+ ${hall.sections[section].name}`, () => cart.change((kept) => ({ places: [...kept, { section, seat: 0, type: allTypes.value }] }))));
-  const choice = h("div", { class: "stack sell-choice" }, h("div", { class: "bar quick" }, quick),
-    bar(quantity, h("label", { class: "check" }, comp, t("sell.comp"))), bar(where, allTypes), bar(areas));
+    button(`+ ${hall.sections[section].name}`, () =>
+      cart.change((kept) => ({ places: [...kept, { section, seat: 0, type: allTypes.value }] })),
+    ),
+  );
+  const choice = h(
+    "div",
+    { class: "stack sell-choice" },
+    h("div", { class: "bar quick" }, quick),
+    bar(quantity, h("label", { class: "check" }, comp, t("sell.comp"))),
+    bar(where, allTypes),
+    bar(areas),
+  );
   const clear = button("", () => cart.reset(), "ghost small");
-  const counter = h("div", { class: "split counter" },
-    h("div", { class: "stack" },
-      card(null, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element), houseSeatsForSale(map, addHouseSeat), reserved.element),
-    card(t("sell.best"), choice, trouble, lines, totals, paying.element, h("div", { class: "bar spread" }, left, clear),
-      h("p", { class: "quiet sell-keys" }, t("sell.keys")), tillNotice(page)));
+  const counter = h(
+    "div",
+    { class: "split counter" },
+    h(
+      "div",
+      { class: "stack" },
+      card(null, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element),
+      houseSeatsForSale(map, addHouseSeat),
+      reserved.element,
+    ),
+    card(
+      t("sell.best"),
+      choice,
+      trouble,
+      lines,
+      totals,
+      paying.element,
+      h("div", { class: "bar spread" }, left, clear),
+      h("p", { class: "quiet sell-keys" }, t("sell.keys")),
+      tillNotice(page),
+    ),
+  );
 
   showPhase(page.event);
   if (page.params.best && page.event.phase === "open") await best(Number(page.params.best));
   else show();
   (cart.held ? paying.confirm : choice.hidden ? reserved.opener : quick[1]).dataset.focus = "";
   onKeys(counter, signal, {
-    ...Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8, 9].map((count) => [count, () => !choice.hidden && Date.now() - refusedAt > TYPE_AHEAD_MS && bestThenPay(count)])),
+    ...Object.fromEntries(
+      [1, 2, 3, 4, 5, 6, 7, 8, 9].map((count) => [
+        count,
+        () => !choice.hidden && Date.now() - refusedAt > TYPE_AHEAD_MS && bestThenPay(count),
+      ]),
+    ),
     f: () => reserved.opener.click(),
     escape: () => (cart.reset(), quick[1].focus()),
   });

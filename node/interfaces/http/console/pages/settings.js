@@ -17,15 +17,29 @@ import { t } from "../text.js";
  */
 
 /** @type {[string, string, (settings: Settings) => Promise<Child>][]} */
-const TABS = [["", "settings.branding", brandingForm], ["legal", "settings.legal", legalForm], ["mail", "settings.mail", mailServerForm]];
+const TABS = [
+  ["", "settings.branding", brandingForm],
+  ["legal", "settings.legal", legalForm],
+  ["mail", "settings.mail", mailServerForm],
+];
 
 /** An operator of an empty server has no organiser yet. @param {Page} page */
 const askForOrganiser = (page) =>
-  h("div", { class: "narrow" }, panel({ title: t("settings.who"), icon: "users" },
-    form(input(t("event.organiser"), "name", { required: true, maxlength: 200 }, t("new.organiser.hint")), submit(t("settings.continue")), ({ name }) => {
-      rememberOrganiser(name);
-      return page.reload();
-    })));
+  h(
+    "div",
+    { class: "narrow" },
+    panel(
+      { title: t("settings.who"), icon: "users" },
+      form(
+        input(t("event.organiser"), "name", { required: true, maxlength: 200 }, t("new.organiser.hint")),
+        submit(t("settings.continue")),
+        ({ name }) => {
+          rememberOrganiser(name);
+          return page.reload();
+        },
+      ),
+    ),
+  );
 
 /** @param {Page} page */
 export async function open(page) {
@@ -36,12 +50,23 @@ export async function open(page) {
   const then = params.then?.startsWith("#/") ? params.then : "";
   /** @param {string} tab @param {Record<string, string>} [more] */
   const address = (tab, more) => `#/settings/${tab}?${new URLSearchParams({ ...params, ...more })}`.replace(/\?$/, "");
-  const options = [...new Set([...names, organiser ?? "", ""])].map((name) => [name, name || t(part === "mail" ? "settings.shared" : "settings.unnamed")]);
-  const chooser = select({ onchange: () => (location.hash = address(part, { organiser: chooser.value })) }, options, organiser);
+  const options = [...new Set([...names, organiser ?? "", ""])].map((name) => [
+    name,
+    name || t(part === "mail" ? "settings.shared" : "settings.unnamed"),
+  ]);
+  const chooser = select(
+    { onchange: () => (location.hash = address(part, { organiser: chooser.value })) },
+    options,
+    organiser,
+  );
   page.heading({
     back: then ? [t("page.checklist"), then] : undefined,
-    actions: !session.organiser && options.length > 1 && h("div", { class: "inline" }, field(t("event.organiser"), chooser)),
-    tabs: tabs(t("page.settings"), TABS.map(([tab, label]) => [t(label), address(tab), tab === part])),
+    actions:
+      !session.organiser && options.length > 1 && h("div", { class: "inline" }, field(t("event.organiser"), chooser)),
+    tabs: tabs(
+      t("page.settings"),
+      TABS.map(([tab, label]) => [t(label), address(tab), tab === part]),
+    ),
   });
   if (organiser === null) return askForOrganiser(page);
 
@@ -56,5 +81,9 @@ export async function open(page) {
   }
   /** @param {Event} event */
   const oninput = ({ target }) => (isDirty ||= /** @type {HTMLInputElement} */ (target).name !== "language");
-  return h("div", { class: "stack", oninput }, await show({ page, organiser, query: `?${new URLSearchParams({ organiser })}`, saved }));
+  return h(
+    "div",
+    { class: "stack", oninput },
+    await show({ page, organiser, query: `?${new URLSearchParams({ organiser })}`, saved }),
+  );
 }

@@ -9,7 +9,8 @@ import { finishSignOn, providerButtons, rememberTeam } from "../team/sign-on.js"
 import { language, t, word } from "../text.js";
 
 /** @param {Problem} error */
-const wrongPassword = (error) => Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
+const wrongPassword = (error) =>
+  Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
 
 /** A form that is safe to repeat, so its errors do not discuss what was changed.
  * @param {Child} fields @param {string} label @param {(given: Record<string, string>) => Promise<unknown>} run */
@@ -22,7 +23,12 @@ function entry(fields, label, run) {
     if (element.ariaBusy) return;
     element.ariaBusy = "true";
     document.querySelector(".team-entry .problem")?.remove();
-    await run(values(element)).catch((error) => fill(outcome, problemBox(error.status === 0 && error.retry === "later" ? new Problem({ reason: "NO_ANSWER" }) : error, null)));
+    await run(values(element)).catch((error) =>
+      fill(
+        outcome,
+        problemBox(error.status === 0 && error.retry === "later" ? new Problem({ reason: "NO_ANSWER" }) : error, null),
+      ),
+    );
     element.ariaBusy = null;
   }
   return element;
@@ -35,48 +41,83 @@ export function signIn(start, why) {
   const forgetLink = () => history.replaceState(null, "", "#/");
   const back = () => button(t("entry.back"), () => withPassword(), "ghost");
   // The screens share this field, so that it keeps its text.
-  const name = input(t("entry.name"), "name", { required: true, autocomplete: "username", autocapitalize: "none", inputmode: "email" });
+  const name = input(t("entry.name"), "name", {
+    required: true,
+    autocomplete: "username",
+    autocapitalize: "none",
+    inputmode: "email",
+  });
 
   /** @param {string} title @param {Child[]} content */
   function show(title, ...content) {
     document.title = `${title} · Onsale`;
     fill(screen, card(null, h("h1", {}, title), content));
-    queueMicrotask(() => /** @type {HTMLElement | null} */ (screen.querySelector("input:not([hidden]), button"))?.focus());
+    queueMicrotask(() =>
+      /** @type {HTMLElement | null} */ (screen.querySelector("input:not([hidden]), button"))?.focus(),
+    );
   }
 
   /** @param {unknown} [problem] */
   function withPassword(problem) {
-    const password = input(t("password"), "password", { type: "password", required: true, autocomplete: "current-password" });
-    show(t("sign.in"), problem ? problemBox(problem, () => location.reload()) : null,
+    const password = input(t("password"), "password", {
+      type: "password",
+      required: true,
+      autocomplete: "current-password",
+    });
+    show(
+      t("sign.in"),
+      problem ? problemBox(problem, () => location.reload()) : null,
       entry([name, password], t("sign.in"), (given) => send("POST", "/v1/session", given).then(start, wrongPassword)),
       providerButtons(),
-      h("div", { class: "bar spread" }, button(t("entry.forgot"), forgot, "ghost small"), button(t("entry.key.use"), withKey, "ghost small")));
+      h(
+        "div",
+        { class: "bar spread" },
+        button(t("entry.forgot"), forgot, "ghost small"),
+        button(t("entry.key.use"), withKey, "ghost small"),
+      ),
+    );
   }
 
   function withKey() {
     const key = input(t("entry.key"), "key", { type: "password", required: true }, t("entry.key.hint"));
-    show(t("sign.in"), entry(key, t("sign.in"), (given) => send("POST", "/v1/session", given).then(start)), back());
+    show(
+      t("sign.in"),
+      entry(key, t("sign.in"), (given) => send("POST", "/v1/session", given).then(start)),
+      back(),
+    );
   }
 
   function forgot() {
-    show(t("entry.reset"), quiet(t("entry.reset.hint")), entry(name, t("entry.reset.send"), async ({ name: email }) => {
-      await send("POST", "/v1/password-reset", { email, language });
-      show(t("entry.sent"), callout("info", t("entry.sent.text", { email })), quiet(t("entry.sent.hint")), back());
-    }), back());
+    show(
+      t("entry.reset"),
+      quiet(t("entry.reset.hint")),
+      entry(name, t("entry.reset.send"), async ({ name: email }) => {
+        await send("POST", "/v1/password-reset", { email, language });
+        show(t("entry.sent"), callout("info", t("entry.sent.text", { email })), quiet(t("entry.sent.hint")), back());
+      }),
+      back(),
+    );
   }
 
   /** @param {Api["TeamMember"]} member */
   function choosePassword({ status, username, organiser, roles }) {
     const isNew = status === "invited";
-    const about = { team: organiser || "Onsale", email: username, roles: new Intl.ListFormat(language).format(roles.map((role) => word("role", role))) };
+    const about = {
+      team: organiser || "Onsale",
+      email: username,
+      roles: new Intl.ListFormat(language).format(roles.map((role) => word("role", role))),
+    };
     rememberTeam(organiser);
-    show(t(isNew ? "entry.join" : "entry.choose", about), quiet(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
+    show(
+      t(isNew ? "entry.join" : "entry.choose", about),
+      quiet(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
       entry(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (given) => {
         const session = await send("POST", "/v1/password", { ...given, token: value });
         forgetLink();
         start(session);
       }),
-      isNew && providerButtons());
+      isNew && providerButtons(),
+    );
   }
 
   if (kind === "sso") {

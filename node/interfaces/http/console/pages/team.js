@@ -12,18 +12,40 @@ import { language, ownZone, t, time, word } from "../text.js";
 function row(page, team, member) {
   const [name, isMe] = [nameOf(member), member.key_id === page.session.key_id];
   const facts = [
-    member.name && member.username, !page.session.organiser && (member.organiser || t("access.all")),
+    member.name && member.username,
+    !page.session.organiser && (member.organiser || t("access.all")),
     member.until && t("team.ends", { until: time(member.until, ownZone) }),
   ];
   const renew = t(member.status === "active" ? "team.reset" : "team.resend");
-  return h("li", { class: "team-member" }, avatar(name),
-    h("div", { class: "team-wrap" }, h("strong", {}, name), isMe && ` ${t("team.you")}`, h("small", {}, facts.filter(Boolean).join(" · "))),
-    h("span", { class: "badges" }, member.roles.map((role) => badge(word("role", role))),
-      member.status !== "active" && badge(word("team.status", member.status), member.status === "invited" ? "dot info" : "dot warn")),
-    h("div", { class: "team-actions" },
-      member.can_edit && !isMe && member.status !== "expired" && button(renew, () => renewLink(page, member, renew), "small"),
+  return h(
+    "li",
+    { class: "team-member" },
+    avatar(name),
+    h(
+      "div",
+      { class: "team-wrap" },
+      h("strong", {}, name),
+      isMe && ` ${t("team.you")}`,
+      h("small", {}, facts.filter(Boolean).join(" · ")),
+    ),
+    h(
+      "span",
+      { class: "badges" },
+      member.roles.map((role) => badge(word("role", role))),
+      member.status !== "active" &&
+        badge(word("team.status", member.status), member.status === "invited" ? "dot info" : "dot warn"),
+    ),
+    h(
+      "div",
+      { class: "team-actions" },
+      member.can_edit &&
+        !isMe &&
+        member.status !== "expired" &&
+        button(renew, () => renewLink(page, member, renew), "small"),
       member.can_edit && iconButton("edit", t("team.edit", { name }), () => edit(page, team, member)),
-      member.can_remove && !isMe && iconButton("trash", t("team.remove", { name }), () => remove(page, member))));
+      member.can_remove && !isMe && iconButton("trash", t("team.remove", { name }), () => remove(page, member)),
+    ),
+  );
 }
 
 /** @param {Page} page */
@@ -31,10 +53,21 @@ export async function open(page) {
   /** @type {Api["Team"]} */
   const team = await get("/v1/team", page.signal);
   const members = team.members.sort((one, other) => nameOf(one).localeCompare(nameOf(other), language));
-  page.heading({ subtitle: t("team.subtitle"), actions: page.may("keys:manage") && button([icon("plus"), t("team.invite")], () => invite(page, team), "primary") });
+  page.heading({
+    subtitle: t("team.subtitle"),
+    actions: page.may("keys:manage") && button([icon("plus"), t("team.invite")], () => invite(page, team), "primary"),
+  });
   return [
-    panel({ title: t("team.members"), icon: "users" },
-      members.length ? h("ul", { class: "rows" }, members.map((member) => row(page, team, member))) : empty("mail", t("team.empty"), t("team.empty.hint"))),
+    panel(
+      { title: t("team.members"), icon: "users" },
+      members.length
+        ? h(
+            "ul",
+            { class: "rows" },
+            members.map((member) => row(page, team, member)),
+          )
+        : empty("mail", t("team.empty"), t("team.empty.hint")),
+    ),
     await providerPanel(page, team.organisers),
   ];
 }

@@ -25,16 +25,49 @@ export async function undelivered({ path, signal, href, may, reload }) {
     state === "failed" ? t("undelivered.failed") : t("undelivered.retrying"),
     cause,
     bar(
-      button(t("undelivered.resend"), () => ask(t("undelivered.resend"),
-        [quiet(cause), has_address && input(t("undelivered.to"), "to", { autocomplete: "off" })],
-        ({ to }, key) => resolve(destination, "resend", { sequence, to: to || null }, key))),
-      button(t("undelivered.dismiss"), () => ask(t("undelivered.dismiss"), quiet(t("undelivered.dismiss.effect")),
-        (_, key) => resolve(destination, "dismiss", { sequence }, key), submit(t("undelivered.dismiss"), "danger")))),
+      button(t("undelivered.resend"), () =>
+        ask(
+          t("undelivered.resend"),
+          [quiet(cause), has_address && input(t("undelivered.to"), "to", { autocomplete: "off" })],
+          ({ to }, key) => resolve(destination, "resend", { sequence, to: to || null }, key),
+        ),
+      ),
+      button(t("undelivered.dismiss"), () =>
+        ask(
+          t("undelivered.dismiss"),
+          quiet(t("undelivered.dismiss.effect")),
+          (_, key) => resolve(destination, "dismiss", { sequence }, key),
+          submit(t("undelivered.dismiss"), "danger"),
+        ),
+      ),
+    ),
   ]);
   const title = t("undelivered", { count: messages.length });
-  return messages.length > 0 && card(title,
-    table(title, [t("undelivered.order"), t("undelivered.message"), t("column.state"), t("orders.why"), t("undelivered.actions")], rows),
-    messages.length > SHOWN_MAX && quiet(t("undelivered.first", { count: SHOWN_MAX })),
-    bar(destinations.filter(({ failed }) => failed > 1).map(({ destination }) =>
-      action(t("undelivered.resend.all", { destination }), (key) => resolve(destination, "resend", { all: true }, key)))));
+  return (
+    messages.length > 0 &&
+    card(
+      title,
+      table(
+        title,
+        [
+          t("undelivered.order"),
+          t("undelivered.message"),
+          t("column.state"),
+          t("orders.why"),
+          t("undelivered.actions"),
+        ],
+        rows,
+      ),
+      messages.length > SHOWN_MAX && quiet(t("undelivered.first", { count: SHOWN_MAX })),
+      bar(
+        destinations
+          .filter(({ failed }) => failed > 1)
+          .map(({ destination }) =>
+            action(t("undelivered.resend.all", { destination }), (key) =>
+              resolve(destination, "resend", { all: true }, key),
+            ),
+          ),
+      ),
+    )
+  );
 }

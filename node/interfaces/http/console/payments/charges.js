@@ -8,14 +8,27 @@ import { money, plainAmount, t, time, word } from "../text.js";
 import { minorUnits } from "../till/amount.js";
 
 /** The decimals of other currencies than the event's are not known here. @param {number} amount @param {{currency: string}} of @param {Api["Tariff"]} tariff */
-export const amountOf = (amount, { currency }, tariff) => (currency === tariff.currency ? money(amount, tariff) : t("money.minor", { amount, currency }));
+export const amountOf = (amount, { currency }, tariff) =>
+  currency === tariff.currency ? money(amount, tariff) : t("money.minor", { amount, currency });
 
 /** @param {string} provider */
 export const providerName = (provider) => (provider === "bank_transfer" ? t("terms.key.bank_transfer") : provider);
 
 /** @param {number} amount @param {Api["Tariff"]} tariff */
 export const amountField = (amount, tariff) =>
-  field(t("payments.amount"), affix(h("input", { name: "amount", required: true, inputmode: "decimal", autocomplete: "off", value: amount > 0 && plainAmount(amount, tariff) }), tariff.currency));
+  field(
+    t("payments.amount"),
+    affix(
+      h("input", {
+        name: "amount",
+        required: true,
+        inputmode: "decimal",
+        autocomplete: "off",
+        value: amount > 0 && plainAmount(amount, tariff),
+      }),
+      tariff.currency,
+    ),
+  );
 
 /** @param {string} typed @param {Api["Tariff"]} tariff */
 export function readAmount(typed, tariff) {
@@ -30,15 +43,39 @@ export function readAmount(typed, tariff) {
 function recordRefund(tariff, charge, write) {
   const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
   const isTransfer = charge.provider === "bank_transfer";
-  ask(t("payments.record"), [
-    quiet(t("payments.record.hint")),
-    !isTransfer && choices(t("payments.record.method"), "method", ["bank", "provider"].map((value) => ({ value, label: t(`payments.method.${value}`) })), "bank"),
-    charge.currency === tariff.currency ? amountField(stopped || charge.refund_due, tariff) : h("p", {}, amountOf(charge.refund_due, charge, tariff)),
-    input(t("payments.record.reference"), "reference", { maxlength: 100 }, t("payments.record.reference.hint")),
-    !isTransfer && stopped < charge.refund_due && callout("warn", h("p", {}, t("payments.record.twice")), check(t("payments.record.force"), "force", false)),
-    charge.other_refunds.some((one) => one.method !== "bank" && !one.has_failed) && check(t("payments.record.further"), "further", false),
-  ], async ({ amount, method = "bank", reference, force, further }, key) =>
-    write("record-refund", { amount: amount && readAmount(amount, tariff), method, reference, force: isTransfer || Boolean(method === "bank" ? force : further) }, key));
+  ask(
+    t("payments.record"),
+    [
+      quiet(t("payments.record.hint")),
+      !isTransfer &&
+        choices(
+          t("payments.record.method"),
+          "method",
+          ["bank", "provider"].map((value) => ({ value, label: t(`payments.method.${value}`) })),
+          "bank",
+        ),
+      charge.currency === tariff.currency
+        ? amountField(stopped || charge.refund_due, tariff)
+        : h("p", {}, amountOf(charge.refund_due, charge, tariff)),
+      input(t("payments.record.reference"), "reference", { maxlength: 100 }, t("payments.record.reference.hint")),
+      !isTransfer &&
+        stopped < charge.refund_due &&
+        callout("warn", h("p", {}, t("payments.record.twice")), check(t("payments.record.force"), "force", false)),
+      charge.other_refunds.some((one) => one.method !== "bank" && !one.has_failed) &&
+        check(t("payments.record.further"), "further", false),
+    ],
+    async ({ amount, method = "bank", reference, force, further }, key) =>
+      write(
+        "record-refund",
+        {
+          amount: amount && readAmount(amount, tariff),
+          method,
+          reference,
+          force: isTransfer || Boolean(method === "bank" ? force : further),
+        },
+        key,
+      ),
+  );
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["Payment"]} payment @param {Api["Charge"]} charge */
@@ -47,36 +84,82 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
   const [isTransfer, isStopped] = [charge.provider === "bank_transfer", charge.stopped_refunds.length > 0];
   /** @type {Write} */
   const write = (verb, body, key) =>
-    send("POST", `${path}/payments/${payment.order_id}/${verb}`, { charge: charge.charge, ...body }, key).then(() => (notify(t(`payments.done.${verb}`)), reload()));
+    send("POST", `${path}/payments/${payment.order_id}/${verb}`, { charge: charge.charge, ...body }, key).then(
+      () => (notify(t(`payments.done.${verb}`)), reload()),
+    );
   /** @param {string} kind @param {Api["RefusedRefund"]} refund */
-  const refusal = (kind, refund) => callout(kind === "stopped" ? "bad" : "warn",
-    h("p", {}, t(`payments.${kind}`, { amount: amount(refund.amount), time: time(refund.at_ms, zone, "day") })),
-    h("p", {}, h("code", {}, refund.reason)),
-    refund.request_id && h("p", {}, t("payments.request"), " ", h("code", {}, refund.request_id)));
-  const refund = () => ask(t("money.refund"), quiet(`${providerName(charge.provider)}: ${charge.charge}`),
-    (_, key) => write("refund", {}, key), submit(`${t("money.refund")} ${amount(charge.amount)}`, "danger"));
+  const refusal = (kind, refund) =>
+    callout(
+      kind === "stopped" ? "bad" : "warn",
+      h("p", {}, t(`payments.${kind}`, { amount: amount(refund.amount), time: time(refund.at_ms, zone, "day") })),
+      h("p", {}, h("code", {}, refund.reason)),
+      refund.request_id && h("p", {}, t("payments.request"), " ", h("code", {}, refund.request_id)),
+    );
+  const refund = () =>
+    ask(
+      t("money.refund"),
+      quiet(`${providerName(charge.provider)}: ${charge.charge}`),
+      (_, key) => write("refund", {}, key),
+      submit(`${t("money.refund")} ${amount(charge.amount)}`, "danger"),
+    );
   const state = isTransfer && charge.refund_due > 0 ? "by hand" : charge.state;
-  return h("div", { class: "charge stack", role: "group", "aria-label": charge.charge },
-    bar(h("strong", {}, amount(charge.refund_due || charge.amount)), badge(word("payments.state", state), isStopped || state === "unmatched" ? "warn" : "")),
-    h("small", {}, providerName(charge.provider), !isTransfer && ` · ${charge.charge}`,
-      !rest && [` · ${t("column.order_id")} `, may("orders:read") ? link(payment.order_id, `${href}/orders?q=${payment.order_id}`) : payment.order_id]),
+  return h(
+    "div",
+    { class: "charge stack", role: "group", "aria-label": charge.charge },
+    bar(
+      h("strong", {}, amount(charge.refund_due || charge.amount)),
+      badge(word("payments.state", state), isStopped || state === "unmatched" ? "warn" : ""),
+    ),
+    h(
+      "small",
+      {},
+      providerName(charge.provider),
+      !isTransfer && ` · ${charge.charge}`,
+      !rest && [
+        ` · ${t("column.order_id")} `,
+        may("orders:read") ? link(payment.order_id, `${href}/orders?q=${payment.order_id}`) : payment.order_id,
+      ],
+    ),
     state === "unmatched" && quiet(t("payments.unmatched.hint")),
     state === "by hand"
-      ? quiet(t("payments.byHand.hint"), " ", link(t("payments.byHand.find"), `${href}/payments?search=${payment.order_id}`))
-      : [charge.stopped_refunds.map((one) => refusal("stopped", one)), charge.delayed_refunds.map((one) => refusal("delayed", one))],
-    charge.other_refunds.map((one) => h("p", {},
-      [word("payments.method", one.method), amount(one.amount), time(one.at_ms, zone, "day"), one.reference].filter(Boolean).join(" · "),
-      " ", one.has_failed && badge(t("payments.failed"), "bad"))),
-    may("money:refund") && bar(
-      state === "unmatched" && button(t("money.refund"), refund),
-      isStopped && !isTransfer && action(t("payments.retry"), (key) => write("retry-refund", {}, key)),
-      charge.refund_due > 0 && button(t("payments.record"), () => recordRefund(tariff, charge, write))));
+      ? quiet(
+          t("payments.byHand.hint"),
+          " ",
+          link(t("payments.byHand.find"), `${href}/payments?search=${payment.order_id}`),
+        )
+      : [
+          charge.stopped_refunds.map((one) => refusal("stopped", one)),
+          charge.delayed_refunds.map((one) => refusal("delayed", one)),
+        ],
+    charge.other_refunds.map((one) =>
+      h(
+        "p",
+        {},
+        [word("payments.method", one.method), amount(one.amount), time(one.at_ms, zone, "day"), one.reference]
+          .filter(Boolean)
+          .join(" · "),
+        " ",
+        one.has_failed && badge(t("payments.failed"), "bad"),
+      ),
+    ),
+    may("money:refund") &&
+      bar(
+        state === "unmatched" && button(t("money.refund"), refund),
+        isStopped && !isTransfer && action(t("payments.retry"), (key) => write("retry-refund", {}, key)),
+        charge.refund_due > 0 && button(t("payments.record"), () => recordRefund(tariff, charge, write)),
+      ),
+  );
 }
 
 /** Returns the charges of an order whose refunds are due or were made outside Onsale. @param {OrderView} view */
 export async function orderCharges({ page, order, tariff }) {
   /** @type {Api["Payment"] | false} Orders of the box office and of archived events have none. */
-  const payment = page.may("money:read") && await get(`${page.path}/payments/${order.order_id}`, page.signal).catch(() => false);
-  const items = payment ? payment.charges.filter((one) => one.refund_due > 0 || one.other_refunds?.length).map((one) => chargeItem(page, tariff, payment, one)) : [];
+  const payment =
+    page.may("money:read") && (await get(`${page.path}/payments/${order.order_id}`, page.signal).catch(() => false));
+  const items = payment
+    ? payment.charges
+        .filter((one) => one.refund_due > 0 || one.other_refunds?.length)
+        .map((one) => chargeItem(page, tariff, payment, one))
+    : [];
   return items.length > 0 && panel({ title: t("page.payments"), icon: "card" }, items);
 }

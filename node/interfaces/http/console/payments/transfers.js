@@ -11,40 +11,89 @@ import { amountField, amountOf, readAmount } from "./charges.js";
 const SHOWN_MAX = 100;
 /** @type {Record<string, string>} The outcomes of a statement's lines with their tones, the most urgent first. */
 const OUTCOMES = {
-  returned: "bad", unreadable: "bad", similar: "warn", ambiguous: "warn", wrong_currency: "warn", refund_due: "warn", overpaid: "warn",
-  underpaid: "warn", recorded_by_hand: "info", no_match: "", paid: "good", already_recorded: "",
+  returned: "bad",
+  unreadable: "bad",
+  similar: "warn",
+  ambiguous: "warn",
+  wrong_currency: "warn",
+  refund_due: "warn",
+  overpaid: "warn",
+  underpaid: "warn",
+  recorded_by_hand: "info",
+  no_match: "",
+  paid: "good",
+  already_recorded: "",
 };
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["StatementLine"]} line */
 function statementLine({ path }, tariff, line) {
   const { outcome, order_id, amount, booked_on } = line;
   const reference = line.reference ?? "";
-  const advice = h("div", { class: "stack" }, h("small", {}, outcome === "unreadable" ? detail(line.detail) : t(`payments.line.${outcome}.hint`, { reference })));
+  const advice = h(
+    "div",
+    { class: "stack" },
+    h("small", {}, outcome === "unreadable" ? detail(line.detail) : t(`payments.line.${outcome}.hint`, { reference })),
+  );
   if (outcome === "similar" && line.currency === tariff.currency) {
-    advice.append(bar(action(t("payments.line.confirm", { reference }), async (key) => {
-      await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { amount, booked_on }, key);
-      advice.replaceChildren(badge(t("payments.received.done"), "good"));
-    }, "small")));
+    advice.append(
+      bar(
+        action(
+          t("payments.line.confirm", { reference }),
+          async (key) => {
+            await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { amount, booked_on }, key);
+            advice.replaceChildren(badge(t("payments.received.done"), "good"));
+          },
+          "small",
+        ),
+      ),
+    );
   }
-  return h("div", { class: "charge stack" },
-    bar(line.currency && h("strong", {}, amountOf(amount, line, tariff)), badge(t(`payments.line.${outcome}`), OUTCOMES[outcome]),
-      h("small", {}, booked_on ? time(booked_on, "UTC", "date") : t("payments.line", { number: line.line }))),
-    h("p", {}, line.text), advice);
+  return h(
+    "div",
+    { class: "charge stack" },
+    bar(
+      line.currency && h("strong", {}, amountOf(amount, line, tariff)),
+      badge(t(`payments.line.${outcome}`), OUTCOMES[outcome]),
+      h("small", {}, booked_on ? time(booked_on, "UTC", "date") : t("payments.line", { number: line.line })),
+    ),
+    h("p", {}, line.text),
+    advice,
+  );
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff */
 function upload(page, tariff) {
   const file = h("input", { type: "file", required: true, accept: ".xml,.csv,.tsv,.txt,.xlsx,.zip,.053" });
-  const orders = [["", t("payments.dates.detect")], ["day-first", t("payments.dates.day")], ["month-first", t("payments.dates.month")]];
-  const fields = [quiet(t("payments.upload.hint")), field(t("payments.upload.file"), file), field(t("payments.dates"), select({ name: "date_order" }, orders))];
+  const orders = [
+    ["", t("payments.dates.detect")],
+    ["day-first", t("payments.dates.day")],
+    ["month-first", t("payments.dates.month")],
+  ];
+  const fields = [
+    quiet(t("payments.upload.hint")),
+    field(t("payments.upload.file"), file),
+    field(t("payments.dates"), select({ name: "date_order" }, orders)),
+  ];
   ask(t("payments.upload"), fields, async ({ date_order }, key) => {
     /** @type {Api["StatementReport"]} */
-    const { lines } = await send("POST", withQuery(`${page.path}/bank-transfers/statement`, { date_order }), file.files?.[0], key);
+    const { lines } = await send(
+      "POST",
+      withQuery(`${page.path}/bank-transfers/statement`, { date_order }),
+      file.files?.[0],
+      key,
+    );
     const groups = Object.entries(OUTCOMES).map(([outcome, tone]) => {
       const own = lines.filter((line) => line.outcome === outcome);
-      return own.length > 0 && h("details", { open: ["bad", "warn"].includes(tone) }, h("summary", {}, `${t(`payments.line.${outcome}`)} (${own.length})`),
-        own.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
-        own.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: own.length })));
+      return (
+        own.length > 0 &&
+        h(
+          "details",
+          { open: ["bad", "warn"].includes(tone) },
+          h("summary", {}, `${t(`payments.line.${outcome}`)} (${own.length})`),
+          own.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
+          own.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: own.length })),
+        )
+      );
     });
     const result = h("div", {}, lines.length ? groups : quiet(t("payments.upload.empty")));
     tell(t("payments.upload.result"), result);
@@ -53,39 +102,103 @@ function upload(page, tariff) {
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["BankTransfer"]} transfer */
-function row({ path, href, zone, may, reload }, tariff, { order_id, hold_id, reference, state, amount, received, refund_due, deadline }) {
+function row(
+  { path, href, zone, may, reload },
+  tariff,
+  { order_id, hold_id, reference, state, amount, received, refund_due, deadline },
+) {
   const [isAwaited, today] = [state === "awaiting", clockAt(now(), zone).slice(0, 10)];
-  const record = () => ask(t("payments.received.record"), [
-    quiet(t(isAwaited ? "payments.received.hint" : "payments.received.late", { reference })),
-    h("div", { class: "pair" }, amountField(amount - received, tariff), input(t("payments.received.day"), "booked_on", { type: "date", required: true, value: today })),
-  ], async (given, key) => {
-    /** @type {Api["BankTransfer"]} */
-    const after = await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { ...given, amount: readAmount(given.amount, tariff) }, key);
-    if (after.received === received && after.refund_due === refund_due) throw new Error(t("payments.received.same"));
-    notify(t("payments.received.done"));
-    reload();
-  });
-  const release = () => ask(t("payments.release"), quiet(t("payments.release.hint", { reference })),
-    (_, key) => send("POST", `${path}/holds/${hold_id}/release`, undefined, key).then(reload), submit(t("payments.release"), "danger"));
+  const record = () =>
+    ask(
+      t("payments.received.record"),
+      [
+        quiet(t(isAwaited ? "payments.received.hint" : "payments.received.late", { reference })),
+        h(
+          "div",
+          { class: "pair" },
+          amountField(amount - received, tariff),
+          input(t("payments.received.day"), "booked_on", { type: "date", required: true, value: today }),
+        ),
+      ],
+      async (given, key) => {
+        /** @type {Api["BankTransfer"]} */
+        const after = await send(
+          "POST",
+          `${path}/bank-transfers/${order_id}/receipts`,
+          { ...given, amount: readAmount(given.amount, tariff) },
+          key,
+        );
+        if (after.received === received && after.refund_due === refund_due)
+          throw new Error(t("payments.received.same"));
+        notify(t("payments.received.done"));
+        reload();
+      },
+    );
+  const release = () =>
+    ask(
+      t("payments.release"),
+      quiet(t("payments.release.hint", { reference })),
+      (_, key) => send("POST", `${path}/holds/${hold_id}/release`, undefined, key).then(reload),
+      submit(t("payments.release"), "danger"),
+    );
   const shown = isAwaited && Date.parse(deadline) < now() ? "overdue" : state;
   return [
-    h("code", { class: "reference" }, state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference),
-    badge(t(`payments.transfer.${shown}`), { paid: "good", overdue: "warn" }[shown]), time(deadline, zone, "day"), money(amount, tariff), money(received, tariff),
-    bar(may("money:refund") && button(t("payments.received.record"), record, "small"), isAwaited && may("orders:manage") && button(t("payments.release"), release, "small ghost danger")),
+    h(
+      "code",
+      { class: "reference" },
+      state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference,
+    ),
+    badge(t(`payments.transfer.${shown}`), { paid: "good", overdue: "warn" }[shown]),
+    time(deadline, zone, "day"),
+    money(amount, tariff),
+    money(received, tariff),
+    bar(
+      may("money:refund") && button(t("payments.received.record"), record, "small"),
+      isAwaited && may("orders:manage") && button(t("payments.release"), release, "small ghost danger"),
+    ),
   ];
 }
 
 /** @param {Page} page @param {Api["Tariff"]} tariff */
 export async function transfersPanel(page, tariff) {
-  const { path, href, signal, may, params: { search } } = page;
+  const {
+    path,
+    href,
+    signal,
+    may,
+    params: { search },
+  } = page;
   /** @type {Api["BankTransfers"]} */
   const { awaited, transfers } = await get(withQuery(`${path}/bank-transfers`, { search }), signal);
   const title = t("payments.transfers");
-  const headings = [t("payments.reference"), t("column.state"), t("payments.deadline"), `#${t("payments.amount")}`, `#${t("payments.received")}`, ""];
-  const actions = may("money:refund") && button(t("payments.upload"), () => upload(page, tariff), awaited ? "primary" : "");
-  const finder = h("input", { type: "search", name: "search", value: search, placeholder: t("payments.search"), "aria-label": t("payments.search") });
-  return panel({ title, icon: "money", hint: t("payments.transfers.count", { count: awaited }), actions },
+  const headings = [
+    t("payments.reference"),
+    t("column.state"),
+    t("payments.deadline"),
+    `#${t("payments.amount")}`,
+    `#${t("payments.received")}`,
+    "",
+  ];
+  const actions =
+    may("money:refund") && button(t("payments.upload"), () => upload(page, tariff), awaited ? "primary" : "");
+  const finder = h("input", {
+    type: "search",
+    name: "search",
+    value: search,
+    placeholder: t("payments.search"),
+    "aria-label": t("payments.search"),
+  });
+  return panel(
+    { title, icon: "money", hint: t("payments.transfers.count", { count: awaited }), actions },
     form(finder, null, async (given) => (location.hash = withQuery(`${href}/payments`, given))),
-    transfers.length ? table(title, headings, transfers.slice(0, SHOWN_MAX).map((one) => row(page, tariff, one))) : search && empty("search", t("payments.search.none")),
-    transfers.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: search ? transfers.length : awaited })));
+    transfers.length
+      ? table(
+          title,
+          headings,
+          transfers.slice(0, SHOWN_MAX).map((one) => row(page, tariff, one)),
+        )
+      : search && empty("search", t("payments.search.none")),
+    transfers.length > SHOWN_MAX &&
+      quiet(t("first.of", { shown: SHOWN_MAX, all: search ? transfers.length : awaited })),
+  );
 }

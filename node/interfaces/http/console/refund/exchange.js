@@ -12,26 +12,51 @@ const RUNNING_MS = 4 * 3600000;
 
 /** Lists the organiser's other events that are not over, closed or cancelled, those of the same name first. @param {Page} page */
 async function otherEvents({ event, signal }) {
-  const upcoming = withQuery("/v1/catalogue", { order: "start", from: new Date(now() - RUNNING_MS).toISOString(), page_size: 1000 });
+  const upcoming = withQuery("/v1/catalogue", {
+    order: "start",
+    from: new Date(now() - RUNNING_MS).toISOString(),
+    page_size: 1000,
+  });
   /** @type {[Api["EventList"], {events: Api["CatalogueEvent"][]}]} */
   const [{ events }, listed] = await Promise.all([get("/v1/events", signal), get(upcoming, signal)]);
-  const closed = new Set(listed.events.filter(({ phase }) => phase === "closed" || phase === "cancelled").map(({ event_id }) => event_id));
+  const closed = new Set(
+    listed.events.filter(({ phase }) => phase === "closed" || phase === "cancelled").map(({ event_id }) => event_id),
+  );
   /** @param {Api["EventEntry"]} other */
-  const isOver = ({ starts_at, ends_at }) => (ends_at ? Date.parse(ends_at) : Date.parse(starts_at ?? "") + RUNNING_MS) < now();
+  const isOver = ({ starts_at, ends_at }) =>
+    (ends_at ? Date.parse(ends_at) : Date.parse(starts_at ?? "") + RUNNING_MS) < now();
   return events
-    .filter((other) => other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id))
+    .filter(
+      (other) =>
+        other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id),
+    )
     .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
-    .sort((a, b) => Number(b.name === event.name) - Number(a.name === event.name) || (a.starts_at ?? "").localeCompare(b.starts_at ?? ""));
+    .sort(
+      (a, b) =>
+        Number(b.name === event.name) - Number(a.name === event.name) ||
+        (a.starts_at ?? "").localeCompare(b.starts_at ?? ""),
+    );
 }
 
 /** @param {OrderView} view */
 export async function exchange(view) {
   const { page, path, order } = view;
-  const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [event_id, dated(name, starts_at_local)]);
+  const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [
+    event_id,
+    dated(name, starts_at_local),
+  ]);
   const settlement = new Settlement(view, `${path}/exchange`, "primary");
   const update = () => change(() => {});
-  const [choice, reason, hall, names] = [ticketChoice(view, update), reasonField("", false), h("div", { class: "stack" }), h("div")];
-  const performance = select({ onchange: () => change(openHall) }, [[page.event.event_id, t("exchange.same")], ...others]);
+  const [choice, reason, hall, names] = [
+    ticketChoice(view, update),
+    reasonField("", false),
+    h("div", { class: "stack" }),
+    h("div"),
+  ];
+  const performance = select({ onchange: () => change(openHall) }, [
+    [page.event.event_id, t("exchange.same")],
+    ...others,
+  ]);
   const override = h("input", { type: "checkbox", onchange: update });
   const code = h("input", { autocomplete: "off", onchange: update });
   const codeField = field(t("exchange.code"), code, t("exchange.code.hint"));
@@ -54,7 +79,10 @@ export async function exchange(view) {
     leaving = new AbortController();
     const [eventId, signal] = [Number(performance.value), AbortSignal.any([leaving.signal, page.signal])];
     codeField.hidden = eventId === page.event.event_id || complimentary;
-    const options = () => ({ complimentary, codes: codeField.hidden ? [] : code.value.split(/[\s,]+/).filter(Boolean) });
+    const options = () => ({
+      complimentary,
+      codes: codeField.hidden ? [] : code.value.split(/[\s,]+/).filter(Boolean),
+    });
     seats = await newSeats(view, eventId, signal, choice.tickets, change, options);
     fill(hall, seats.element);
     fill(names, seats.names);
@@ -67,9 +95,15 @@ export async function exchange(view) {
     reason.querySelector("input")?.toggleAttribute("required", override.checked);
     // Within one performance, the exchange takes its seats without a hold.
     if (isSame || missing || !places.length) await release();
-    if (missing || !places.length) return void settlement.clear(label(), quiet(missing ? t("exchange.missing", { count: missing }) : t("refund.select")));
+    if (missing || !places.length)
+      return void settlement.clear(
+        label(),
+        quiet(missing ? t("exchange.missing", { count: missing }) : t("refund.select")),
+      );
     const cart = isSame ? null : await holdSelection();
-    const wanted = cart ? { other_event: { event_id: eventId, hold_id: cart.hold_id, total: cart.price?.total ?? 0 } } : { seats: chosen };
+    const wanted = cart
+      ? { other_event: { event_id: eventId, hold_id: cart.hold_id, total: cart.price?.total ?? 0 } }
+      : { seats: chosen };
     if (!waiting) await settlement.quote(label(), { places, override_policy: override.checked, ...wanted });
   }
 
@@ -77,12 +111,16 @@ export async function exchange(view) {
   function change(edit) {
     settlement.clear(label());
     waiting++;
-    return (turn = turn.then(async () => {
-      waiting--;
-      if (isOver) return;
-      await edit();
-      if (seats) await quote(seats);
-    }).catch((error) => void settlement.clear(label(), previewProblem(error, seats ? update : () => change(openHall)))));
+    return (turn = turn
+      .then(async () => {
+        waiting--;
+        if (isOver) return;
+        await edit();
+        if (seats) await quote(seats);
+      })
+      .catch(
+        (error) => void settlement.clear(label(), previewProblem(error, seats ? update : () => change(openHall))),
+      ));
   }
 
   /** @param {Api["Exchanged"]} made */
@@ -90,16 +128,49 @@ export async function exchange(view) {
     const open = link(t("exchange.done.open"), `#/events/${event_id}/orders/${order_id}`, "button primary");
     const instruction = settlement.instruction && h("p", {}, h("strong", {}, settlement.instruction));
     [seats, isOver] = [undefined, true];
-    fill(whole, h("div", { class: "stack", role: "status" }, h("h3", {}, t("exchange.done")), instruction, quiet(t("exchange.done.hint"))), bar(open));
+    fill(
+      whole,
+      h(
+        "div",
+        { class: "stack", role: "status" },
+        h("h3", {}, t("exchange.done")),
+        instruction,
+        quiet(t("exchange.done.hint")),
+      ),
+      bar(open),
+    );
     open.focus();
   }
 
   const whole = h("div", { class: "stack" });
   settlement.onrefused = update;
-  dialog(t("exchange.title"), (close) => fill(whole, h("div", { class: "wide split refund-exchange" },
-    h("div", { class: "stack" }, choice.element, others.length > 0 && field(t("exchange.performance"), performance), hall),
-    form([names, codeField, page.may("money:refund") && h("label", { class: "check" }, override, t("exchange.override")), settlement.element, reason],
-      [settlement.confirm, button(t("cancel"), close)], async (given, key) => showResult(await settlement.send(given.reason, key))))));
+  dialog(t("exchange.title"), (close) =>
+    fill(
+      whole,
+      h(
+        "div",
+        { class: "wide split refund-exchange" },
+        h(
+          "div",
+          { class: "stack" },
+          choice.element,
+          others.length > 0 && field(t("exchange.performance"), performance),
+          hall,
+        ),
+        form(
+          [
+            names,
+            codeField,
+            page.may("money:refund") && h("label", { class: "check" }, override, t("exchange.override")),
+            settlement.element,
+            reason,
+          ],
+          [settlement.confirm, button(t("cancel"), close)],
+          async (given, key) => showResult(await settlement.send(given.reason, key)),
+        ),
+      ),
+    ),
+  );
   whole.closest("dialog")?.addEventListener("close", () => {
     isOver = true;
     turn.then(leaveHall);

@@ -43,7 +43,8 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   }
 
   /** @param {object} body @returns {Promise<Api["Cart"]>} */
-  const hold = async (body) => (cart = await send("POST", `${path}/counter/holds`, { ...options(), ...body, replaces: cart?.hold_id }));
+  const hold = async (body) =>
+    (cart = await send("POST", `${path}/counter/holds`, { ...options(), ...body, replaces: cart?.hold_id }));
 
   async function release() {
     const held = cart;
@@ -53,7 +54,9 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   }
 
   async function findBest() {
-    const found = await hold({ lines: [{ quantity: tickets().length, category: category.value ? Number(category.value) : undefined }] });
+    const found = await hold({
+      lines: [{ quantity: tickets().length, category: category.value ? Number(category.value) : undefined }],
+    });
     places = found.places.map((place) => ({ ...place, name: seatName(place.name) }));
   }
 
@@ -65,7 +68,12 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
       const { section, seat } = places[at];
       const ticket_type = tariff.types.find((type) => type.ticket_type === ticket.ticket_type)?.ticket_type ?? "";
       const area = hall.standing[section] ? section : undefined;
-      const line = lines.get(`${area} ${ticket_type}`) ?? { ticket_type, seats: /** @type {object[]} */ ([]), quantity: 0, section: area };
+      const line = lines.get(`${area} ${ticket_type}`) ?? {
+        ticket_type,
+        seats: /** @type {object[]} */ ([]),
+        quantity: 0,
+        section: area,
+      };
       if (area === undefined) line.seats.push({ section, seat });
       else line.quantity++;
       lines.set(`${area} ${ticket_type}`, line);
@@ -78,17 +86,29 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     places = places.slice(Math.max(0, places.length - tickets().length));
     painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
     painter.repaint();
-    const list = h("ul", { class: "refund-seats" }, places.map(({ name }) => h("li", {}, name)));
+    const list = h(
+      "ul",
+      { class: "refund-seats" },
+      places.map(({ name }) => h("li", {}, name)),
+    );
     fill(names, h("legend", {}, t("exchange.new")), list).hidden = !places.length;
     return places.map(({ section, seat }) => ({ section, seat }));
   }
 
-  const category = select({ "aria-label": t("column.category") }, [["", t("exchange.any")], ...hall.categories.map(({ name }, at) => [at, name])]);
+  const category = select({ "aria-label": t("column.category") }, [
+    ["", t("exchange.any")],
+    ...hall.categories.map(({ name }, at) => [at, name]),
+  ]);
   const areas = hall.areas.map(({ section }) => ({ section, seat: 0, name: hall.sections[section].name }));
   // Finding seats takes a hold, which an exchange within one performance does not need.
   const canFind = hall.size > 0 && (eventId !== page.event.event_id || page.event.phase === "open");
-  const tools = bar(canFind && [button(t("exchange.best"), () => tickets().length > 0 && change(findBest)), hall.categories.length > 1 && category],
-    areas.map((area) => button(`+ ${area.name}`, () => change(() => places.push(area)))));
+  const tools = bar(
+    canFind && [
+      button(t("exchange.best"), () => tickets().length > 0 && change(findBest)),
+      hall.categories.length > 1 && category,
+    ],
+    areas.map((area) => button(`+ ${area.name}`, () => change(() => places.push(area)))),
+  );
   painter.colouring = colouring;
   addEventListener("pagehide", release, { signal });
   follow(signal, [`seats:${eventId}`], map.readers);

@@ -7,24 +7,49 @@ import { money, seatName, t } from "../text.js";
 import { line, typeName } from "../tickets.js";
 import { METHODS, tillNotice } from "../till/widgets.js";
 
-export const reasonField = (value = "", required = true) => input(t("order.reason"), "reason", { required, value, maxlength: 200 }, t("refund.reason.hint"));
+export const reasonField = (value = "", required = true) =>
+  input(t("order.reason"), "reason", { required, value, maxlength: 200 }, t("refund.reason.hint"));
 
 /** Shows why a preview failed. It changed nothing, even if its answer was lost. @param {unknown} error @param {() => unknown} again */
-export const previewProblem = (error, again) => problemBox(isUnknown(error) ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error, again);
+export const previewProblem = (error, again) =>
+  problemBox(isUnknown(error) ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error, again);
 
 /** A checkbox for each ticket, all checked at first. @param {OrderView} view @param {() => unknown} onchange */
 export function ticketChoice({ order, tariff }, onchange) {
   const boxes = order.tickets.map(() => h("input", { type: "checkbox", checked: true }));
-  const all = h("input", { type: "checkbox", checked: true, onchange: () => boxes.forEach((box) => (box.checked = all.checked)) });
+  const all = h("input", {
+    type: "checkbox",
+    checked: true,
+    onchange: () => boxes.forEach((box) => (box.checked = all.checked)),
+  });
   const rows = order.tickets.map(({ place, ticket_type, holder, price, entries }, at) => {
-    const facts = [typeName(tariff, ticket_type), holder, order.currency && money(price ?? 0, tariff), entries > 0 && t("refund.used")];
-    return h("label", { class: "check" }, boxes[at], h("span", {}, seatName(place), " ", h("small", {}, facts.filter(Boolean).join(" · "))));
+    const facts = [
+      typeName(tariff, ticket_type),
+      holder,
+      order.currency && money(price ?? 0, tariff),
+      entries > 0 && t("refund.used"),
+    ];
+    return h(
+      "label",
+      { class: "check" },
+      boxes[at],
+      h("span", {}, seatName(place), " ", h("small", {}, facts.filter(Boolean).join(" · "))),
+    );
   });
   const tickets = () => order.tickets.filter((_, at) => boxes[at].checked);
   const changed = () => ((all.checked = boxes.every((box) => box.checked)), onchange());
   return {
-    element: h("fieldset", { onchange: changed }, h("legend", {}, t("column.tickets")),
-      h("div", { class: "refund-tickets" }, rows.length > 2 && h("label", { class: "check" }, all, t("refund.all")), rows)),
+    element: h(
+      "fieldset",
+      { onchange: changed },
+      h("legend", {}, t("column.tickets")),
+      h(
+        "div",
+        { class: "refund-tickets" },
+        rows.length > 2 && h("label", { class: "check" }, all, t("refund.all")),
+        rows,
+      ),
+    ),
     tickets,
     places: () => tickets().map(({ number }) => Number(number.split("-")[1])),
   };
@@ -91,21 +116,40 @@ export class Settlement {
     const amount = (/** @type {number} */ minor) => money(minor, this.view.tariff);
     /** @param {string} name @param {number} minor @param {string} [look] */
     const row = (name, minor, look) => minor !== 0 && line(t(`refund.line.${name}`), amount(minor), look);
-    fill(this.#lines, h("div", { class: "inset" },
-      row("paid", credit + refund + kept), row("kept", -kept), row("new", -credit - due),
-      row("online", refund - at_counter, "sum"), row("counter", at_counter, "sum"), row("due", due, "sum"),
-      !due && !refund && line(t("refund.line.nothing"), "", "sum"))).hidden = false;
+    fill(
+      this.#lines,
+      h(
+        "div",
+        { class: "inset" },
+        row("paid", credit + refund + kept),
+        row("kept", -kept),
+        row("new", -credit - due),
+        row("online", refund - at_counter, "sum"),
+        row("counter", at_counter, "sum"),
+        row("due", due, "sum"),
+        !due && !refund && line(t("refund.line.nothing"), "", "sum"),
+      ),
+    ).hidden = false;
 
-    const methods = [...METHODS.map((one) => [one, t(`till.method.${one}`)]), ...(due ? [] : [["", t("refund.later")]])];
+    const methods = [
+      ...METHODS.map((one) => [one, t(`till.method.${one}`)]),
+      ...(due ? [] : [["", t("refund.later")]]),
+    ];
     // Money that another seller holds leaves this till only if the clerk says so.
     const usual = paidBy ?? (this.view.order.payment_reference === "exchange" ? "cash" : "");
     const method = select({ onchange: () => (this.#chosen = method.value) }, methods, this.#chosen ?? usual);
-    fill(this.#payment, field(t(due ? "exchange.method" : "refund.method"), method), this.till).hidden = !due && !at_counter;
+    fill(this.#payment, field(t(due ? "exchange.method" : "refund.method"), method), this.till).hidden =
+      !due && !at_counter;
 
-    const sum = due ? t("refund.take", { amount: amount(due) }) : refund > 0 && (credit ? t("refund.back", { amount: amount(refund) }) : amount(refund));
+    const sum = due
+      ? t("refund.take", { amount: amount(due) })
+      : refund > 0 && (credit ? t("refund.back", { amount: amount(refund) }) : amount(refund));
     fill(this.confirm, label, sum && ` · ${sum}`).disabled = false;
     this.#request = () => {
-      const paid = (due || at_counter) && method.value ? { amount: amount(due || at_counter), method: method.selectedOptions[0].text } : undefined;
+      const paid =
+        (due || at_counter) && method.value
+          ? { amount: amount(due || at_counter), method: method.selectedOptions[0].text }
+          : undefined;
       return {
         path: this.path,
         body: { ...body, difference, method: paid && method.value },
@@ -121,7 +165,8 @@ export class Settlement {
     try {
       return await send("POST", this.#sent.path, { ...this.#sent.body, reason }, key);
     } catch (error) {
-      if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason)) this.onrefused();
+      if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason))
+        this.onrefused();
       throw error;
     }
   }

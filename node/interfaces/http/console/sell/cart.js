@@ -107,7 +107,13 @@ export class Cart {
       else line.seats.push({ section, seat });
       lines.set(key, line);
     }
-    const body = { lines: [...lines.values(), ...more], codes, complimentary, house_seats: this.#hasHouseSeats(places), replaces: this.held?.hold_id };
+    const body = {
+      lines: [...lines.values(), ...more],
+      codes,
+      complimentary,
+      house_seats: this.#hasHouseSeats(places),
+      replaces: this.held?.hold_id,
+    };
     if (!body.lines.length) {
       await this.#release();
       return this.#take(null, { codes: [], complimentary });
@@ -115,7 +121,12 @@ export class Cart {
     const key = newKey();
     const post = () => send("POST", `${this.path}/counter/holds`, body, key);
     try {
-      this.#take(await post().catch((error) => (isUnknown(error) ? post().catch((again) => Promise.reject(ofRetry(again))) : Promise.reject(error))), body);
+      this.#take(
+        await post().catch((error) =>
+          isUnknown(error) ? post().catch((again) => Promise.reject(ofRetry(again))) : Promise.reject(error),
+        ),
+        body,
+      );
     } catch (error) {
       // The hold may now differ from what is shown, so it must not be sold.
       if (isUnknown(error)) await this.#release();
@@ -126,8 +137,17 @@ export class Cart {
   /** @param {Api["Cart"] | null} held @param {Omit<Contents, "places">} options */
   #take(held, { codes, complimentary }) {
     if (held?.hold_id !== this.held?.hold_id) this.reservation = null;
-    const places = held?.places.map(({ section, seat }, at) => ({ section, seat, type: held.price?.tickets[at]?.ticket_type ?? "" })) ?? [];
-    [this.held, this.contents, this.endsAt] = [held, { places, codes, complimentary }, Date.now() + (held?.left_ms ?? 0)];
+    const places =
+      held?.places.map(({ section, seat }, at) => ({
+        section,
+        seat,
+        type: held.price?.tickets[at]?.ticket_type ?? "",
+      })) ?? [];
+    [this.held, this.contents, this.endsAt] = [
+      held,
+      { places, codes, complimentary },
+      Date.now() + (held?.left_ms ?? 0),
+    ];
   }
 
   async #release() {

@@ -18,15 +18,32 @@ export function payment(page, tariff, cart, ondone) {
   const voucher = h("input", { autocomplete: "off", onchange: readBalance });
   const [credit, voucherProblem] = [h("div"), h("div")];
   let [balance, balanceRead] = [0, Promise.resolve()];
-  const method = select({ onchange: show }, METHODS.map((way) => [way, t(`till.method.${way}`)]));
+  const method = select(
+    { onchange: show },
+    METHODS.map((way) => [way, t(`till.method.${way}`)]),
+  );
   const cash = h("input", { inputmode: "decimal", autocomplete: "off", oninput: show, onkeydown: chooseCard });
   const [cashField, change] = [field(t("sell.tendered"), cash), h("div", { "aria-live": "polite" })];
   const paid = h("div", { class: "pair" }, field(t("sell.paid"), method), cashField);
   const [confirm, reserve] = [submit("", "primary large"), button(t("reserve"), askToReserve)];
-  const element = form([credit, paid, change, field(t("reserve.name"), name, t("sell.name.hint")),
-    h("details", {}, h("summary", {}, t("sell.more")), h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code))),
-    Boolean(tariff.currency) && h("details", {}, h("summary", {}, t("sell.voucher")), field(t("sell.voucher"), voucher), voucherProblem)],
-  [confirm, reserve], sell);
+  const element = form(
+    [
+      credit,
+      paid,
+      change,
+      field(t("reserve.name"), name, t("sell.name.hint")),
+      h(
+        "details",
+        {},
+        h("summary", {}, t("sell.more")),
+        h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code)),
+      ),
+      Boolean(tariff.currency) &&
+        h("details", {}, h("summary", {}, t("sell.voucher")), field(t("sell.voucher"), voucher), voucherProblem),
+    ],
+    [confirm, reserve],
+    sell,
+  );
   // An Enter that is still held down from the previous step must not sell.
   element.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
   /** The P or R that was pressed while the sale was under way. */
@@ -47,15 +64,18 @@ export function payment(page, tariff, cart, ondone) {
   const received = () => (takesCash() && cash.value.trim() ? minorUnits(cash.value, tariff.decimals) : undefined);
 
   function readBalance() {
-    balanceRead = balanceRead.then(async () => {
-      const typed = voucher.value.trim();
-      balance = 0;
-      fill(voucherProblem);
-      if (!typed) return;
-      const answer = await send("POST", `${page.path}/counter/voucher`, { code: typed });
-      if (voucher.value.trim() === typed) balance = answer.balance;
-      if (!answer.balance) throw new Error(t("sell.voucher.bad"));
-    }).catch((error) => void fill(voucherProblem, problemBox(error, readBalance))).then(show);
+    balanceRead = balanceRead
+      .then(async () => {
+        const typed = voucher.value.trim();
+        balance = 0;
+        fill(voucherProblem);
+        if (!typed) return;
+        const answer = await send("POST", `${page.path}/counter/voucher`, { code: typed });
+        if (voucher.value.trim() === typed) balance = answer.balance;
+        if (!answer.balance) throw new Error(t("sell.voucher.bad"));
+      })
+      .catch((error) => void fill(voucherProblem, problemBox(error, readBalance)))
+      .then(show);
   }
 
   function applyCodes() {
@@ -76,19 +96,33 @@ export function payment(page, tariff, cart, ondone) {
     printKey = "";
     if (isPending(page.path)) return ondone(await settle(page.path));
     const shown = shownTotal;
-    if (cart.isChanging && !await cart.turn) return;
+    if (cart.isChanging && !(await cart.turn)) return;
     await balanceRead;
     if (voucher.value.trim() && !balance) throw new Error(t("sell.voucher.bad"));
     const [{ held }, tendered] = [cart, received()];
     const total = payable();
     // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
     if (!held || (shown === undefined ? total && tendered === undefined : total !== shown)) return;
-    if (tendered !== undefined && !(tendered >= (total ?? 0))) throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
+    if (tendered !== undefined && !(tendered >= (total ?? 0)))
+      throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
     const spent = balance && held.price?.total ? voucher.value.trim() : undefined;
-    const payment_reference = cart.contents.complimentary ? "complimentary" : spent && !total ? "voucher" : method.value;
+    const payment_reference = cart.contents.complimentary
+      ? "complimentary"
+      : spent && !total
+        ? "voucher"
+        : method.value;
     // An unchanged reservation passes its own contact on.
-    const buyer = name.value === filledFor?.name && email.value === filledFor.email ? {} : { name: name.value, mail: email.value, phone: filledFor?.phone };
-    ondone(await settle(page.path, { method: "POST", tail: "/counter/orders", body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer } }));
+    const buyer =
+      name.value === filledFor?.name && email.value === filledFor.email
+        ? {}
+        : { name: name.value, mail: email.value, phone: filledFor?.phone };
+    ondone(
+      await settle(page.path, {
+        method: "POST",
+        tail: "/counter/orders",
+        body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer },
+      }),
+    );
     if (printKey) document.body.dispatchEvent(new KeyboardEvent("keydown", { key: printKey, bubbles: true }));
   }
 
@@ -96,15 +130,28 @@ export function payment(page, tariff, cart, ondone) {
     await cart.turn;
     const { held } = cart;
     if (!held) return;
-    askReservation(page, t("reserve.confirm", { count: held.places.length }), { name: name.value, email: email.value },
-      (body) => settle(page.path, { method: "PUT", tail: `/holds/${held.hold_id}/reservation`, body }).then(ondone));
+    askReservation(
+      page,
+      t("reserve.confirm", { count: held.places.length }),
+      { name: name.value, email: email.value },
+      (body) => settle(page.path, { method: "PUT", tail: `/holds/${held.hold_id}/reservation`, body }).then(ondone),
+    );
   }
 
   function show() {
-    const { held, reservation, contents: { places, codes, complimentary } } = cart;
+    const {
+      held,
+      reservation,
+      contents: { places, codes, complimentary },
+    } = cart;
     element.hidden = !held && !cart.isChanging;
     if (element.hidden || reservation !== filledFor) {
-      [name.value, email.value, cash.value, method.value] = [reservation?.name ?? "", reservation?.email ?? "", "", "cash"];
+      [name.value, email.value, cash.value, method.value] = [
+        reservation?.name ?? "",
+        reservation?.email ?? "",
+        "",
+        "cash",
+      ];
       [voucher.value, balance, filledFor] = ["", 0, reservation];
       fill(voucherProblem);
     }
@@ -116,7 +163,11 @@ export function payment(page, tariff, cart, ondone) {
     reserve.hidden = complimentary || reservation !== null;
     cash.placeholder = price ? plainAmount(total, price) : "";
     const due = (received() ?? NaN) - total;
-    fill(change, !Number.isNaN(due) && line(t(due < 0 ? "sell.short" : "sell.change"), money(Math.abs(due), tariff), "sell-change"));
+    fill(
+      change,
+      !Number.isNaN(due) &&
+        line(t(due < 0 ? "sell.short" : "sell.change"), money(Math.abs(due), tariff), "sell-change"),
+    );
     shownTotal = payable();
     const count = places.length;
     if (!held) fill(confirm, t("page.sell"));

@@ -14,7 +14,12 @@ const MINUTE_MS = 60_000;
 export const nameOf = ({ name }) => name || t("reserve.erased");
 
 /** @param {string} text */
-const folded = (text) => text.normalize("NFKD").toLowerCase().replace(/ß/g, "ss").replace(/[^\p{L}\p{N}]/gu, "");
+const folded = (text) =>
+  text
+    .normalize("NFKD")
+    .toLowerCase()
+    .replace(/ß/g, "ss")
+    .replace(/[^\p{L}\p{N}]/gu, "");
 
 /** Proposes half an hour before the start, but at least half an hour from now. @param {Page} page */
 function usualDeadline({ event }) {
@@ -25,13 +30,27 @@ function usualDeadline({ event }) {
 /** @param {Page} page @param {string} title @param {{name?: string, email?: string, phone?: string, until?: string}} known
  * @param {(body: object, key: string) => Promise<unknown>} write */
 export function askReservation(page, title, known, write, confirm = title) {
-  ask(title, [
-    quiet(t("reserve.hint")),
-    input(t("reserve.name"), "name", { required: true, value: known.name }),
-    h("div", { class: "pair" },
-      input(t("reserve.phone"), "phone", { type: "tel", value: known.phone }), input(t("column.mail"), "email", { type: "email", value: known.email })),
-    input(t("reserve.until"), "until", { type: "datetime-local", required: true, value: clockAt(known.until ?? usualDeadline(page), page.zone) }, t("reserve.until.hint")),
-  ], (given, key) => write({ ...given, until: momentOf(given.until, page.zone) }, key), submit(confirm));
+  ask(
+    title,
+    [
+      quiet(t("reserve.hint")),
+      input(t("reserve.name"), "name", { required: true, value: known.name }),
+      h(
+        "div",
+        { class: "pair" },
+        input(t("reserve.phone"), "phone", { type: "tel", value: known.phone }),
+        input(t("column.mail"), "email", { type: "email", value: known.email }),
+      ),
+      input(
+        t("reserve.until"),
+        "until",
+        { type: "datetime-local", required: true, value: clockAt(known.until ?? usualDeadline(page), page.zone) },
+        t("reserve.until.hint"),
+      ),
+    ],
+    (given, key) => write({ ...given, until: momentOf(given.until, page.zone) }, key),
+    submit(confirm),
+  );
 }
 
 /** @param {Page} page @param {import("./cart.js").Cart} cart @param {(reservation: Api["Reservation"]) => unknown} collect */
@@ -44,17 +63,24 @@ export function reservations(page, cart, collect) {
   const opener = button(t("reserve.title"), () => search.focus());
 
   function refresh() {
-    loaded = loaded.then(() => get(`${page.path}/reservations`, page.signal)).then((answer) => {
-      all = answer.reservations;
-      fill(trouble);
-      fill(opener, t("reserve.count", { count: all.length }));
-      show();
-    }, (error) => void fill(trouble, problemBox(error, refresh)));
+    loaded = loaded
+      .then(() => get(`${page.path}/reservations`, page.signal))
+      .then(
+        (answer) => {
+          all = answer.reservations;
+          fill(trouble);
+          fill(opener, t("reserve.count", { count: all.length }));
+          show();
+        },
+        (error) => void fill(trouble, problemBox(error, refresh)),
+      );
   }
 
   function matches() {
     const words = search.value.split(/[\s,]+/).map(folded);
-    return all.filter(({ name, email, phone }) => words.every((word) => [name, email, phone].some((text) => folded(text).includes(word))));
+    return all.filter(({ name, email, phone }) =>
+      words.every((word) => [name, email, phone].some((text) => folded(text).includes(word))),
+    );
   }
 
   /** @param {KeyboardEvent} event */
@@ -70,34 +96,71 @@ export function reservations(page, cart, collect) {
 
   /** @param {Api["Reservation"]} reservation */
   function row(reservation) {
-    const { email, phone, cart: { hold_id, places, price, deadline } } = reservation;
+    const {
+      email,
+      phone,
+      cart: { hold_id, places, price, deadline },
+    } = reservation;
     const [name, path] = [nameOf(reservation), `${page.path}/holds/${hold_id}`];
     const changed = () => (cart.held?.hold_id === hold_id && cart.reset(), refresh());
-    const edit = () => askReservation(page, `${t("edit")}: ${name}`, { ...reservation, until: deadline },
-      (body, key) => send("PUT", `${path}/reservation`, body, key).then(changed), t("save"));
-    const cancel = () => ask(t("reserve.cancel"), quiet(t("reserve.cancel.hint", { name })),
-      (_, key) => send("POST", `${path}/release`, undefined, key).then(changed), submit(t("reserve.cancel"), "danger"));
+    const edit = () =>
+      askReservation(
+        page,
+        `${t("edit")}: ${name}`,
+        { ...reservation, until: deadline },
+        (body, key) => send("PUT", `${path}/reservation`, body, key).then(changed),
+        t("save"),
+      );
+    const cancel = () =>
+      ask(
+        t("reserve.cancel"),
+        quiet(t("reserve.cancel.hint", { name })),
+        (_, key) => send("POST", `${path}/release`, undefined, key).then(changed),
+        submit(t("reserve.cancel"), "danger"),
+      );
     const seats = [...new Set(places.map((place) => seatName(place.name)))];
-    return h("li", {},
-      h("div", { class: "grow sell-reservation" },
-        h("strong", {}, name), " · ", t("reserve.tickets", { count: places.length }), price && ` · ${money(price.total, price)}`,
+    return h(
+      "li",
+      {},
+      h(
+        "div",
+        { class: "grow sell-reservation" },
+        h("strong", {}, name),
+        " · ",
+        t("reserve.tickets", { count: places.length }),
+        price && ` · ${money(price.total, price)}`,
         h("small", {}, seats.slice(0, SEATS_SHOWN).join("; "), seats.length > SEATS_SHOWN && "; …"),
-        h("small", {}, [t("reserve.kept", { time: time(deadline, page.zone, "day") }), phone, email].filter(Boolean).join(" · "))),
+        h(
+          "small",
+          {},
+          [t("reserve.kept", { time: time(deadline, page.zone, "day") }), phone, email].filter(Boolean).join(" · "),
+        ),
+      ),
       !page.event.cancelled && [
-        Object.assign(button(t("reserve.collect"), () => collect(reservation), "small"), { ariaLabel: `${t("reserve.collect")}: ${name}` }),
+        Object.assign(
+          button(t("reserve.collect"), () => collect(reservation), "small"),
+          { ariaLabel: `${t("reserve.collect")}: ${name}` },
+        ),
         iconButton("edit", `${t("edit")}: ${name}`, edit),
       ],
-      iconButton("trash", `${t("reserve.cancel")}: ${name}`, cancel));
+      iconButton("trash", `${t("reserve.cancel")}: ${name}`, cancel),
+    );
   }
 
   function show() {
     const found = matches();
     const [shown, count] = [found.slice(0, ROWS_MAX), found.length - ROWS_MAX];
-    refill(rows, [count, shown.map((it) => ({ ...it, cart: { ...it.cart, left_ms: 0 } }))], () => (shown.length
-      ? [h("ul", { class: "rows" }, shown.map(row)), count > 0 && quiet(t("reserve.more", { count }))]
-      : empty("clock", t("reserve.none"), t("reserve.none.hint"))));
+    refill(rows, [count, shown.map((it) => ({ ...it, cart: { ...it.cart, left_ms: 0 } }))], () =>
+      shown.length
+        ? [h("ul", { class: "rows" }, shown.map(row)), count > 0 && quiet(t("reserve.more", { count }))]
+        : empty("clock", t("reserve.none"), t("reserve.none.hint")),
+    );
   }
 
   refresh();
-  return { element: panel({ title: t("reserve.title"), icon: "clock" }, field(t("reserve.find"), search), trouble, rows), opener, refresh };
+  return {
+    element: panel({ title: t("reserve.title"), icon: "clock" }, field(t("reserve.find"), search), trouble, rows),
+    opener,
+    refresh,
+  };
 }

@@ -23,18 +23,37 @@ export function sold(page, tariff, order, { total = 0, tendered }) {
   // An Enter that is still held down must not hide the change.
   next.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
   const code = order.tickets[0]?.code ?? "";
-  const element = card(t("sell.sold", { number: String(order.number) }) + (price ? ` · ${money(price.total, price)}` : ""),
-    price && tendered !== undefined && h("div", { class: "inset unprinted", role: "status" },
-      line(t("sell.tendered"), money(tendered, price)), line(t("sell.change"), money(tendered - total, price), "sell-change")),
-    h("div", { class: "bar unprinted" }, next, printButtons(page, order_id), link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
+  const element = card(
+    t("sell.sold", { number: String(order.number) }) + (price ? ` · ${money(price.total, price)}` : ""),
+    price &&
+      tendered !== undefined &&
+      h(
+        "div",
+        { class: "inset unprinted", role: "status" },
+        line(t("sell.tendered"), money(tendered, price)),
+        line(t("sell.change"), money(tendered - total, price), "sell-change"),
+      ),
+    h(
+      "div",
+      { class: "bar unprinted" },
+      next,
+      printButtons(page, order_id),
+      link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
       page.event.test_mode && [
-        button(t("sell.scan"), () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`))),
+        button(
+          t("sell.scan"),
+          () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`)),
+        ),
         page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/new", "button")],
-      ]),
+      ],
+    ),
     h("p", { class: "quiet sell-keys unprinted" }, t("sell.keys.sold")),
-    tickets(page, tariff, order));
+    tickets(page, tariff, order),
+  );
   // As actions, they explain a failure and offer a retry.
-  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map((print) => action(t("print"), print));
+  const [p, r] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map((print) =>
+    action(t("print"), print),
+  );
   onKeys(element, page.signal, { p: () => p.click(), r: () => r.click() });
   return element;
 }

@@ -11,12 +11,26 @@ export function askForDates(page, performances) {
   const zone = performances[0].time_zone || "UTC";
   const known = performances.flatMap(({ event_id, starts_at }) => (starts_at ? [{ event_id, starts_at }] : []));
   const dates = dateFields(known.map(({ starts_at }) => clockAt(starts_at, zone)));
-  const originals = select({ name: "original", required: true }, known.map((one) => [one.event_id, time(one.starts_at, zone, "start")]), known.at(-1)?.event_id);
-  const fields = h("div", { class: "form setup-add" }, dates.element, field(t("series.original"), originals, t("series.original.hint")),
-    performances.some(({ sale_opens_at }) => sale_opens_at) && check(t("series.fixed"), "fixed", true));
-  ask(t("series.add"), fields, async ({ original, fixed }) => {
-    showNotes(await addDates({ event_id: Number(original) }, dates.checked(zone), Boolean(fixed)));
-    history.replaceState(null, "", `#/series/${original}`);
-    await page.reload();
-  }, submit(t("series.add")));
+  const originals = select(
+    { name: "original", required: true },
+    known.map((one) => [one.event_id, time(one.starts_at, zone, "start")]),
+    known.at(-1)?.event_id,
+  );
+  const fields = h(
+    "div",
+    { class: "form setup-add" },
+    dates.element,
+    field(t("series.original"), originals, t("series.original.hint")),
+    performances.some(({ sale_opens_at }) => sale_opens_at) && check(t("series.fixed"), "fixed", true),
+  );
+  ask(
+    t("series.add"),
+    fields,
+    async ({ original, fixed }) => {
+      showNotes(await addDates({ event_id: Number(original) }, dates.checked(zone), Boolean(fixed)));
+      history.replaceState(null, "", `#/series/${original}`);
+      await page.reload();
+    },
+    submit(t("series.add")),
+  );
 }

@@ -21,14 +21,21 @@ const READS_AT_ONCE = 4;
 const listed = (names) => new Intl.ListFormat(language).format(names);
 
 /** Returns the address of a settings form that leads back here. @param {string} tab @param {Performance} performance */
-const settingsLink = (tab, { organiser }) => `#/settings/${tab}?${new URLSearchParams({ organiser, then: location.hash })}`;
+const settingsLink = (tab, { organiser }) =>
+  `#/settings/${tab}?${new URLSearchParams({ organiser, then: location.hash })}`;
 
 /** @param {Performance[]} performances @param {AbortSignal} signal */
 async function readFacts(performances, signal) {
   /** @type {Api["Checklist"][]} */
   const facts = [];
   while (facts.length < performances.length) {
-    facts.push(...await Promise.all(performances.slice(facts.length, facts.length + READS_AT_ONCE).map((one) => get(`${pathOf(one)}/checklist`, signal))));
+    facts.push(
+      ...(await Promise.all(
+        performances
+          .slice(facts.length, facts.length + READS_AT_ONCE)
+          .map((one) => get(`${pathOf(one)}/checklist`, signal)),
+      )),
+    );
   }
   return facts;
 }
@@ -39,103 +46,212 @@ function items(page, performances, facts) {
   /** @param {(facts: Api["Checklist"]) => unknown} test */
   const where = (test) => performances.filter((_, at) => test(facts[at]));
   /** Adds how many performances a sentence is about, unless it is about all. @param {string} text @param {Performance[]} some */
-  const about = (text, some) => (some.length < performances.length ? t("checklist.some", { text, count: some.length }) : text);
+  const about = (text, some) =>
+    some.length < performances.length ? t("checklist.some", { text, count: some.length }) : text;
   /** @param {string} label @param {string} tab @param {Performance[]} some */
-  const toForm = (label, tab, [one = first], look = "") => link(t(label), `#/events/${one.event_id}/prices?tab=${tab}`, `button ${look}`);
+  const toForm = (label, tab, [one = first], look = "") =>
+    link(t(label), `#/events/${one.event_id}/prices?tab=${tab}`, `button ${look}`);
   /** @param {string} label @param {string} tab */
   const toSettings = (label, tab) => link(t(label), settingsLink(tab, first), "button");
 
   const [unpriced, gaps] = [where(({ currency }) => !currency), where(({ unpriced_bands }) => unpriced_bands.length)];
   const bands = [...new Set(facts.flatMap(({ unpriced_bands }) => unpriced_bands))];
   const unpaid = where((one) => !one.is_free && !one.payment_providers.length);
-  const [silent, tests, final] = [where((one) => !one.sends_email), where((one) => one.test_mode), where((one) => !one.has_refund_rule)];
-  const isDescribed = performances.every(({ listing }) => Object.values(listing.texts).some(({ description }) => description));
-  const providers = listed(payment_providers.map((name) => (name === "bank_transfer" ? t("checklist.payments.transfer") : name)));
+  const [silent, tests, final] = [
+    where((one) => !one.sends_email),
+    where((one) => one.test_mode),
+    where((one) => !one.has_refund_rule),
+  ];
+  const isDescribed = performances.every(({ listing }) =>
+    Object.values(listing.texts).some(({ description }) => description),
+  );
+  const providers = listed(
+    payment_providers.map((name) => (name === "bank_transfer" ? t("checklist.payments.transfer") : name)),
+  );
   /** @param {unknown[]} lacking */
   const state = (lacking) => (lacking.length ? "missing" : "done");
   return [
     {
-      name: "prices", icon: "tag", state: state([...unpriced, ...gaps]),
-      text: unpriced.length ? about(t("checklist.prices.missing"), unpriced) : gaps.length ? about(t("checklist.prices.bands", { bands: listed(bands) }), gaps) : t("checklist.prices.done"),
-      control: unpriced.length ? toForm("checklist.prices.set", "prices", unpriced, "primary") : toForm("checklist.prices.edit", "prices", gaps),
+      name: "prices",
+      icon: "tag",
+      state: state([...unpriced, ...gaps]),
+      text: unpriced.length
+        ? about(t("checklist.prices.missing"), unpriced)
+        : gaps.length
+          ? about(t("checklist.prices.bands", { bands: listed(bands) }), gaps)
+          : t("checklist.prices.done"),
+      control: unpriced.length
+        ? toForm("checklist.prices.set", "prices", unpriced, "primary")
+        : toForm("checklist.prices.edit", "prices", gaps),
     },
     {
-      name: "email", icon: "mail", state: state(silent),
-      text: !has_mail_server ? t("checklist.email.missing") : silent.length ? about(t("checklist.email.off"), silent) : t("checklist.email.done"),
-      control: has_mail_server && silent.length ? toForm("checklist.email.policy", "files", silent) : toSettings(has_mail_server ? "checklist.email.edit" : "checklist.email.set", "mail"),
+      name: "email",
+      icon: "mail",
+      state: state(silent),
+      text: !has_mail_server
+        ? t("checklist.email.missing")
+        : silent.length
+          ? about(t("checklist.email.off"), silent)
+          : t("checklist.email.done"),
+      control:
+        has_mail_server && silent.length
+          ? toForm("checklist.email.policy", "files", silent)
+          : toSettings(has_mail_server ? "checklist.email.edit" : "checklist.email.set", "mail"),
     },
     {
-      name: "legal", icon: "file", state: state(missing_legal),
-      text: missing_legal.length ? t("checklist.legal.missing", { parts: listed(missing_legal.map((part) => t(`checklist.legal.${part}`))) }) : t("checklist.legal.done"),
+      name: "legal",
+      icon: "file",
+      state: state(missing_legal),
+      text: missing_legal.length
+        ? t("checklist.legal.missing", { parts: listed(missing_legal.map((part) => t(`checklist.legal.${part}`))) })
+        : t("checklist.legal.done"),
       control: toSettings(missing_legal.length ? "checklist.legal.set" : "checklist.legal.edit", "legal"),
     },
     {
-      name: "payments", icon: "card", state: state(unpaid),
-      text: unpaid.length ? about(t(tests.length ? "checklist.payments.test" : "checklist.payments.missing"), unpaid)
-        : payment_providers.length ? t("checklist.payments.done", { providers }) : t("checklist.payments.free"),
-      control: action(t(payment_providers.length ? "accounts.choose" : "accounts.add"), () => chooseAccounts(page, performances)),
+      name: "payments",
+      icon: "card",
+      state: state(unpaid),
+      text: unpaid.length
+        ? about(t(tests.length ? "checklist.payments.test" : "checklist.payments.missing"), unpaid)
+        : payment_providers.length
+          ? t("checklist.payments.done", { providers })
+          : t("checklist.payments.free"),
+      control: action(t(payment_providers.length ? "accounts.choose" : "accounts.add"), () =>
+        chooseAccounts(page, performances),
+      ),
     },
     {
-      name: "real", icon: "flask", state: state(tests),
+      name: "real",
+      icon: "flask",
+      state: state(tests),
       text: tests.length ? about(t("checklist.real.missing"), tests) : t("checklist.real.done"),
       control: tests.length > 0 && action(t("testMode.leave"), () => leaveTestMode(page, tests)),
     },
     {
-      name: "refunds", icon: "undo", state: final.length ? "optional" : "done",
+      name: "refunds",
+      icon: "undo",
+      state: final.length ? "optional" : "done",
       text: final.length ? about(t("checklist.refunds.missing"), final) : t("checklist.refunds.done"),
       control: toForm(final.length ? "checklist.refunds.set" : "checklist.refunds.edit", "refunds", final),
     },
     {
-      name: "description", icon: "image", state: isDescribed ? "done" : "optional",
+      name: "description",
+      icon: "image",
+      state: isDescribed ? "done" : "optional",
       text: t(isDescribed ? "checklist.description.done" : "checklist.description.missing"),
-      control: button(t(isDescribed ? "checklist.description.edit" : "checklist.description.set"), () => describe(page, performances)),
+      control: button(t(isDescribed ? "checklist.description.edit" : "checklist.description.set"), () =>
+        describe(page, performances),
+      ),
     },
   ];
 }
 
 /** @param {Item} item */
 const row = ({ name, icon: symbol, state, text, control }) =>
-  h("li", { class: state, "data-item": name },
+  h(
+    "li",
+    { class: state, "data-item": name },
     h("span", { class: "emblem" }, icon(state === "done" ? "check" : symbol)),
-    h("div", { class: "grow" },
-      h("div", { class: "bar" }, h("h3", {}, t(`checklist.${name}`)),
-        state === "done" ? h("span", { class: "unseen" }, t("checklist.done")) : badge(t(`checklist.${state}`), state === "missing" ? "warn" : "")),
-      quiet(text)),
-    control);
+    h(
+      "div",
+      { class: "grow" },
+      h(
+        "div",
+        { class: "bar" },
+        h("h3", {}, t(`checklist.${name}`)),
+        state === "done"
+          ? h("span", { class: "unseen" }, t("checklist.done"))
+          : badge(t(`checklist.${state}`), state === "missing" ? "warn" : ""),
+      ),
+      quiet(text),
+    ),
+    control,
+  );
 
 /** Publishes and opens performances. If real ones lack anything, it asks first. @param {Page} page @param {Performance[]} performances
  * @param {import("./performances.js").Change} change */
-export async function putOnSale(page, performances, change = { published: true, state: performances.every(isScheduled) ? undefined : "open" }) {
+export async function putOnSale(
+  page,
+  performances,
+  change = { published: true, state: performances.every(isScheduled) ? undefined : "open" },
+) {
   const facts = await readFacts(performances, page.signal);
   if (facts.some(({ currency }) => !currency)) throw new Error(t("launch.unpriced"));
   const missing = items(page, performances, facts).filter(({ state }) => state === "missing");
   const open = () => changeAll(page, performances, change);
   if (!missing.length || facts.every(({ test_mode }) => test_mode)) return open();
-  ask(t("launch.incomplete"), missing.map(({ name, text }) => callout("warn", h("strong", {}, t(`checklist.${name}`)), h("p", {}, text))), open, submit(t("launch.anyway")));
+  ask(
+    t("launch.incomplete"),
+    missing.map(({ name, text }) => callout("warn", h("strong", {}, t(`checklist.${name}`)), h("p", {}, text))),
+    open,
+    submit(t("launch.anyway")),
+  );
 }
 
 /** @param {Page} page @param {Performance[]} performances @param {Api["Checklist"][]} facts */
 function launch(page, performances, facts) {
-  const shown = Math.max(0, performances.findIndex(({ event_id }) => event_id === page.event?.event_id));
+  const shown = Math.max(
+    0,
+    performances.findIndex(({ event_id }) => event_id === page.event?.event_id),
+  );
   const { shop_url, preview_url, shop_is_public } = facts[shown];
-  const waiting = performances.filter((one) => isUpcoming(one) && (one.listing.draft || !(one.phase === "open" || isScheduled(one))));
+  const waiting = performances.filter(
+    (one) => isUpcoming(one) && (one.listing.draft || !(one.phase === "open" || isScheduled(one))),
+  );
   const scheduled = performances.find(isScheduled);
   const [isTest, isPriced] = [facts.every(({ test_mode }) => test_mode), facts.every(({ currency }) => currency)];
-  const stage = waiting.length ? "ready" : performances.some(({ phase }) => phase === "open") ? "open" : scheduled ? "scheduled" : "over";
+  const stage = waiting.length
+    ? "ready"
+    : performances.some(({ phase }) => phase === "open")
+      ? "open"
+      : scheduled
+        ? "scheduled"
+        : "over";
   const verb = waiting.every(isScheduled) ? "publish" : isTest ? "test" : "sell";
-  const start = action([t(`launch.${verb}`, { count: waiting.length })], () => putOnSale(page, waiting), isPriced ? "primary" : "");
+  const start = action(
+    [t(`launch.${verb}`, { count: waiting.length })],
+    () => putOnSale(page, waiting),
+    isPriced ? "primary" : "",
+  );
   start.disabled = !isPriced;
   const href = preview_url ?? shop_url;
-  return panel({ title: t(`launch.${stage}`), icon: "shop" },
-    quiet(t(stage === "ready" && !isPriced ? "launch.unpriced" : isTest && stage !== "over" ? "launch.hint.test" : `launch.hint.${stage}`)),
-    scheduled?.sale_opens_at && callout("info", t("launch.opens", { time: time(scheduled.sale_opens_at, scheduled.time_zone ?? "") })),
-    h("div", { class: "setup-buttons" },
+  return panel(
+    { title: t(`launch.${stage}`), icon: "shop" },
+    quiet(
+      t(
+        stage === "ready" && !isPriced
+          ? "launch.unpriced"
+          : isTest && stage !== "over"
+            ? "launch.hint.test"
+            : `launch.hint.${stage}`,
+      ),
+    ),
+    scheduled?.sale_opens_at &&
+      callout("info", t("launch.opens", { time: time(scheduled.sale_opens_at, scheduled.time_zone ?? "") })),
+    h(
+      "div",
+      { class: "setup-buttons" },
       stage === "ready" && start,
-      isPriced && page.event && waiting.length > 1 && waiting.includes(performances[shown]) && action(t("launch.only"), () => putOnSale(page, [performances[shown]])),
-      href && h("a", { href, target: "_blank", class: stage === "ready" ? "button" : "button primary" }, t(stage === "ready" ? "launch.preview" : "launch.shop"), icon("external")),
-      stage === "ready" && isPriced && !scheduled && link(t("launch.later"), `#/events/${waiting[0].event_id}/prices?tab=window`, "button ghost")),
+      isPriced &&
+        page.event &&
+        waiting.length > 1 &&
+        waiting.includes(performances[shown]) &&
+        action(t("launch.only"), () => putOnSale(page, [performances[shown]])),
+      href &&
+        h(
+          "a",
+          { href, target: "_blank", class: stage === "ready" ? "button" : "button primary" },
+          t(stage === "ready" ? "launch.preview" : "launch.shop"),
+          icon("external"),
+        ),
+      stage === "ready" &&
+        isPriced &&
+        !scheduled &&
+        link(t("launch.later"), `#/events/${waiting[0].event_id}/prices?tab=window`, "button ghost"),
+    ),
     stage !== "ready" && shop_url && copyable(shop_url),
-    !shop_is_public && h("small", {}, t(shop_url ? "launch.local" : "launch.no_shop")));
+    !shop_is_public && h("small", {}, t(shop_url ? "launch.local" : "launch.no_shop")),
+  );
 }
 
 /** @param {Page} page @param {Performance[]} all One event, or the performances of a series. */
@@ -148,14 +264,38 @@ export async function checklist(page, all) {
   const head = {
     title: t("checklist.title"),
     hint: all.length > 1 && t("checklist.series", { count: performances.length }),
-    actions: h("span", { class: "quiet" }, t("checklist.progress", { done, all: list.length }), meter(done / list.length)),
+    actions: h(
+      "span",
+      { class: "quiet" },
+      t("checklist.progress", { done, all: list.length }),
+      meter(done / list.length),
+    ),
   };
-  return h("div", { class: "split" },
-    panel(head, [...new Set(facts.flatMap(({ warnings }) => warnings))].map((warning) => callout("warn", detail(warning))),
-      h("ul", { class: "rows setup-checklist" }, list.map(row))),
-    h("div", { class: "stack sticky" }, launch(page, performances, facts),
-      page.may("keys:manage") && panel({ title: t("launch.more") }, h("div", { class: "setup-links" },
-        link([icon("users"), t("launch.team")], "#/team", "button ghost"),
-        link([icon("brush"), t("launch.branding")], settingsLink("", all[0]), "button ghost"),
-        !all[0].series_id && all[0].starts_at && button([icon("repeat"), t("series.add")], () => askForDates(page, all), "ghost")))));
+  return h(
+    "div",
+    { class: "split" },
+    panel(
+      head,
+      [...new Set(facts.flatMap(({ warnings }) => warnings))].map((warning) => callout("warn", detail(warning))),
+      h("ul", { class: "rows setup-checklist" }, list.map(row)),
+    ),
+    h(
+      "div",
+      { class: "stack sticky" },
+      launch(page, performances, facts),
+      page.may("keys:manage") &&
+        panel(
+          { title: t("launch.more") },
+          h(
+            "div",
+            { class: "setup-links" },
+            link([icon("users"), t("launch.team")], "#/team", "button ghost"),
+            link([icon("brush"), t("launch.branding")], settingsLink("", all[0]), "button ghost"),
+            !all[0].series_id &&
+              all[0].starts_at &&
+              button([icon("repeat"), t("series.add")], () => askForDates(page, all), "ghost"),
+          ),
+        ),
+    ),
+  );
 }

@@ -15,47 +15,112 @@ const clockText = (clock) => time(`${clock}Z`, "UTC", "start");
 function weekdayPicker(legend, name) {
   const names = new Intl.DateTimeFormat(language, { weekday: "short", timeZone: "UTC" });
   // 1 January 2024 was a Monday.
-  return h("fieldset", {}, h("legend", {}, legend), h("div", { class: "setup-week" }, WEEK.map((day) =>
-    h("label", {}, h("input", { type: "checkbox", name: `${name}-${day}` }), names.format(Date.UTC(2024, 0, 1 + day))))));
+  return h(
+    "fieldset",
+    {},
+    h("legend", {}, legend),
+    h(
+      "div",
+      { class: "setup-week" },
+      WEEK.map((day) =>
+        h(
+          "label",
+          {},
+          h("input", { type: "checkbox", name: `${name}-${day}` }),
+          names.format(Date.UTC(2024, 0, 1 + day)),
+        ),
+      ),
+    ),
+  );
 }
 
 /** @param {string[]} taken The start times that the series has already. */
 export function dateFields(taken = []) {
   const [summary, list, restore] = [h("strong", { role: "status" }), h("ul", { class: "setup-dates" }), h("span")];
   const [weekdays, intervalLabel] = [weekdayPicker(t("dates.weekdays"), "day"), h("span")];
-  const ruleFields = h("fieldset", { class: "form" },
+  const ruleFields = h(
+    "fieldset",
+    { class: "form" },
     weekdays,
-    h("div", { class: "pair" },
+    h(
+      "div",
+      { class: "pair" },
       input(t("dates.count"), "count", { type: "number", min: 1, max: DATES_MAX }),
       input(t("dates.until"), "until", { type: "date", max: "9999-12-31" }),
-      h("label", { class: "field" }, intervalLabel, h("input", { name: "interval", type: "number", min: 1, max: 52, value: 1, required: true }))),
-    h("details", {}, h("summary", {}, t("dates.matinee")),
-      h("div", { class: "form" }, h("div", { class: "fields" }, input(t("dates.matinee.time"), "matinee", { type: "time" })), weekdayPicker(t("dates.matinee.days"), "matinee"))),
-    h("div", { class: "inset stack" }, h("div", { class: "bar spread" }, summary, restore), list));
-  const element = h("div", { class: "form", oninput: update },
-    h("div", { class: "setup-when" },
-      field(t("dates.start"), h("input", { name: "start", type: "datetime-local", required: true, max: "9999-12-31T23:59" })),
-      segmented(t("dates.every"), "every", ["once", "day", "week", "month"].map((every) => [every, t(`dates.every.${every}`)]), "once")),
+      h(
+        "label",
+        { class: "field" },
+        intervalLabel,
+        h("input", { name: "interval", type: "number", min: 1, max: 52, value: 1, required: true }),
+      ),
+    ),
+    h(
+      "details",
+      {},
+      h("summary", {}, t("dates.matinee")),
+      h(
+        "div",
+        { class: "form" },
+        h("div", { class: "fields" }, input(t("dates.matinee.time"), "matinee", { type: "time" })),
+        weekdayPicker(t("dates.matinee.days"), "matinee"),
+      ),
+    ),
+    h("div", { class: "inset stack" }, h("div", { class: "bar spread" }, summary, restore), list),
+  );
+  const element = h(
+    "div",
+    { class: "form", oninput: update },
+    h(
+      "div",
+      { class: "setup-when" },
+      field(
+        t("dates.start"),
+        h("input", { name: "start", type: "datetime-local", required: true, max: "9999-12-31T23:59" }),
+      ),
+      segmented(
+        t("dates.every"),
+        "every",
+        ["once", "day", "week", "month"].map((every) => [every, t(`dates.every.${every}`)]),
+        "once",
+      ),
+    ),
     ruleFields,
     h("input", { type: "hidden", name: "except" }),
-    h("input", { type: "hidden", name: "own-days" }));
+    h("input", { type: "hidden", name: "own-days" }),
+  );
 
   /** @param {string} name */
-  const control = (name, state = "") => /** @type {HTMLInputElement} */ (element.querySelector(`[name="${name}"]${state}`));
+  const control = (name, state = "") =>
+    /** @type {HTMLInputElement} */ (element.querySelector(`[name="${name}"]${state}`));
   /** @param {string} name */
   const ticked = (name) => WEEK.filter((day) => control(`${name}-${day}`).checked);
 
   /** Returns the start times, and what is wrong with the rule. */
   function read() {
-    const [start, until, matinee, count, interval, except] = ["start", "until", "matinee", "count", "interval", "except"].map((name) => control(name).value);
+    const [start, until, matinee, count, interval, except] = [
+      "start",
+      "until",
+      "matinee",
+      "count",
+      "interval",
+      "except",
+    ].map((name) => control(name).value);
     const every = control("every", ":checked").value;
     const isRule = every !== "once";
     if (!start) return { starts: [], error: t("dates.needs.start") };
     if (isRule && !(Number(count) > 0) && !until) return { starts: [], error: t("dates.needs.end") };
-    if (isRule && Boolean(matinee) !== ticked("matinee").length > 0) return { starts: [], error: t("dates.needs.matinee") };
+    if (isRule && Boolean(matinee) !== ticked("matinee").length > 0)
+      return { starts: [], error: t("dates.needs.matinee") };
     const starts = expand({
-      start, every, until, matinee, count: Number(count), interval: Number(interval) || 1,
-      weekdays: ticked("day"), matineeDays: ticked("matinee"), except: [...taken, ...(isRule ? except.split(" ") : [])],
+      start,
+      every,
+      until,
+      matinee,
+      count: Number(count),
+      interval: Number(interval) || 1,
+      weekdays: ticked("day"),
+      matineeDays: ticked("matinee"),
+      except: [...taken, ...(isRule ? except.split(" ") : [])],
     });
     if (starts.length > DATES_MAX) return { starts: [], error: t("dates.many", { count: DATES_MAX }) };
     return { starts, error: starts.length ? "" : t("dates.none") };
@@ -72,7 +137,8 @@ export function dateFields(taken = []) {
     const [every, except] = [control("every", ":checked").value, control("except").value];
     // The weekday follows the start until the user chooses days.
     if (weekdays.contains(/** @type {Node} */ (event?.target ?? null))) control("own-days").value = "yes";
-    if (!control("own-days").value) for (const day of WEEK) control(`day-${day}`).checked = day === weekday(control("start").value);
+    if (!control("own-days").value)
+      for (const day of WEEK) control(`day-${day}`).checked = day === weekday(control("start").value);
     ruleFields.hidden = ruleFields.disabled = every === "once";
     weekdays.hidden = every !== "week";
     fill(intervalLabel, every !== "once" && t(`dates.interval.${every}`));
@@ -80,8 +146,18 @@ export function dateFields(taken = []) {
     fill(summary, error ? quiet(error) : t("dates.total", { count: starts.length }));
     fill(restore, except && bar(button(t("dates.restore"), () => setExceptions(""), "ghost small")));
     list.hidden = !starts.length;
-    refill(list, starts, () => starts.map((clock) =>
-      h("li", {}, clockText(clock), iconButton("close", t("dates.skip", { date: clockText(clock) }), () => setExceptions(`${control("except").value} ${clock}`)))));
+    refill(list, starts, () =>
+      starts.map((clock) =>
+        h(
+          "li",
+          {},
+          clockText(clock),
+          iconButton("close", t("dates.skip", { date: clockText(clock) }), () =>
+            setExceptions(`${control("except").value} ${clock}`),
+          ),
+        ),
+      ),
+    );
   }
 
   /** Returns the start times, or throws what is wrong with them. @param {string} zone */

@@ -11,7 +11,13 @@ import { pathOf } from "./performances.js";
 export function describe(page, performances) {
   const [first] = performances;
   const tags = [...new Set([language, "en", "zh"])];
-  const areas = tags.map((tag, at) => h("textarea", { rows: at ? 3 : 6, class: "prose", lang: tag, maxlength: 4000 }, first.listing.texts[tag]?.description));
+  const areas = tags.map((tag, at) =>
+    h(
+      "textarea",
+      { rows: at ? 3 : 6, class: "prose", lang: tag, maxlength: 4000 },
+      first.listing.texts[tag]?.description,
+    ),
+  );
   const file = h("input", { type: "file", accept: "image/*" });
   const cover = first.listing.media.find(({ upload }) => upload);
   const fields = [
@@ -34,10 +40,15 @@ export function describe(page, performances) {
     if (name !== first.name) await send("PATCH", path, { name }).catch(partly);
   }
 
-  ask(t("checklist.description"), fields, async ({ name }) => {
-    const upload = file.files?.[0] && await uploadPicture(file.files[0], first.organiser);
-    for (const one of performances) await save(pathOf(one), name, upload).catch(one === first ? null : partly);
-    notify(t("saved"));
-    await page.reload();
-  }, submit(t("save")));
+  ask(
+    t("checklist.description"),
+    fields,
+    async ({ name }) => {
+      const upload = file.files?.[0] && (await uploadPicture(file.files[0], first.organiser));
+      for (const one of performances) await save(pathOf(one), name, upload).catch(one === first ? null : partly);
+      notify(t("saved"));
+      await page.reload();
+    },
+    submit(t("save")),
+  );
 }

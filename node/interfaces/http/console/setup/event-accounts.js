@@ -13,25 +13,43 @@ const accountsLink = (organiser) => `#/payment-accounts?${new URLSearchParams({ 
 /** @param {Page} page @param {import("./performances.js").Performance[]} performances */
 export async function chooseAccounts(page, performances) {
   /** @type {Api["EventAccounts"]} */
-  const { organiser, accounts, available, is_bound } = await get(`${pathOf(performances[0])}/payment-accounts`, page.signal);
+  const { organiser, accounts, available, is_bound } = await get(
+    `${pathOf(performances[0])}/payment-accounts`,
+    page.signal,
+  );
   if (!available.length) return void (location.hash = accountsLink(organiser));
   /** @type {Api["PaymentAccounts"]} */
   const own = await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, page.signal);
   const titles = new Map(own.accounts.map((one) => [one.name, titleOf(one)]));
   const names = [...new Set([...accounts, ...available])];
-  const list = h("fieldset", { disabled: !is_bound }, h("legend", {}, t("page.payment-accounts")), h("div", { class: "form" },
-    names.map((name, at) => check(`${titles.get(name) ?? t("accounts.server")} (${name})`, `account-${at}`, accounts.includes(name)))));
+  const list = h(
+    "fieldset",
+    { disabled: !is_bound },
+    h("legend", {}, t("page.payment-accounts")),
+    h(
+      "div",
+      { class: "form" },
+      names.map((name, at) =>
+        check(`${titles.get(name) ?? t("accounts.server")} (${name})`, `account-${at}`, accounts.includes(name)),
+      ),
+    ),
+  );
   const follows = check(t("accounts.choose.default"), "follows", !is_bound);
   follows.onchange = () => (list.disabled = !list.disabled);
-  ask(t("accounts.choose"), [
-    quiet(t("accounts.choose.hint")), follows, list, h("p", {}, link(t("accounts.add"), accountsLink(organiser))),
-  ], async (given, key) => {
-    const chosen = names.filter((_, at) => given[`account-${at}`]);
-    if (!given.follows && !chosen.length) throw new Error(t("accounts.choose.none"));
-    for (const [at, one] of performances.entries()) {
-      await send("PUT", `${pathOf(one)}/payment-accounts`, { accounts: chosen }, stepKey(key, at + 1)).catch(at ? partly : null);
-    }
-    notify(t("saved"));
-    await page.reload();
-  }, submit(t("save")));
+  ask(
+    t("accounts.choose"),
+    [quiet(t("accounts.choose.hint")), follows, list, h("p", {}, link(t("accounts.add"), accountsLink(organiser)))],
+    async (given, key) => {
+      const chosen = names.filter((_, at) => given[`account-${at}`]);
+      if (!given.follows && !chosen.length) throw new Error(t("accounts.choose.none"));
+      for (const [at, one] of performances.entries()) {
+        await send("PUT", `${pathOf(one)}/payment-accounts`, { accounts: chosen }, stepKey(key, at + 1)).catch(
+          at ? partly : null,
+        );
+      }
+      notify(t("saved"));
+      await page.reload();
+    },
+    submit(t("save")),
+  );
 }

@@ -11,27 +11,55 @@ const PORTS = { starttls: "587", tls: "465", none: "25" };
 
 /** @type {[RegExp, string][]} What to do about each kind of failure. */
 const ADVICE = [
-  [/not a public address/, "private"], [/SMTP login|\b53\d /, "login"], [/certificate/i, "certificate"], [/STARTTLS|corrupt message/, "encryption"],
-  [/SMTP sender/, "sender"], [/SMTP (recipient|DATA|message)/, "recipient"], [/^cannot send/, "connection"],
+  [/not a public address/, "private"],
+  [/SMTP login|\b53\d /, "login"],
+  [/certificate/i, "certificate"],
+  [/STARTTLS|corrupt message/, "encryption"],
+  [/SMTP sender/, "sender"],
+  [/SMTP (recipient|DATA|message)/, "recipient"],
+  [/^cannot send/, "connection"],
 ];
 
 /** Puts advice before the server's own words. @param {Error} error @returns {never} */
 function explain(error) {
   const kind = ADVICE.find(([pattern]) => pattern.test(error.message))?.[1];
-  throw kind ? new Error(t(`smtp.failed.${kind}`, { cause: error.message.replace("cannot send the email: ", "") })) : error;
+  throw kind
+    ? new Error(t(`smtp.failed.${kind}`, { cause: error.message.replace("cannot send the email: ", "") }))
+    : error;
 }
 
 /** @param {import("../pages/settings.js").Settings} settings */
 export async function mailServerForm({ page, query, saved }) {
   /** @type {Api["MailSettings"]} */
   const { server, is_sending } = await get(`/v1/mail-server${query}`, page.signal);
-  const port = h("input", { name: "port", type: "number", min: 1, max: 65535, required: true, value: server?.port ?? PORTS.starttls });
-  const security = select({ name: "security" }, Object.keys(PORTS).map((kind) => [kind, t(`smtp.security.${kind}`)]), server?.security);
+  const port = h("input", {
+    name: "port",
+    type: "number",
+    min: 1,
+    max: 65535,
+    required: true,
+    value: server?.port ?? PORTS.starttls,
+  });
+  const security = select(
+    { name: "security" },
+    Object.keys(PORTS).map((kind) => [kind, t(`smtp.security.${kind}`)]),
+    server?.security,
+  );
   security.oninput = () => void (Object.values(PORTS).includes(port.value) && (port.value = PORTS[security.value]));
-  port.oninput = () => void (security.value = ["tls", "starttls"].find((kind) => PORTS[kind] === port.value) ?? security.value);
-  const [password, passwordHint] = [h("input", { name: "password", type: "password", autocomplete: "new-password" }), h("small")];
+  port.oninput = () =>
+    void (security.value = ["tls", "starttls"].find((kind) => PORTS[kind] === port.value) ?? security.value);
+  const [password, passwordHint] = [
+    h("input", { name: "password", type: "password", autocomplete: "new-password" }),
+    h("small"),
+  ];
   const plain = { maxlength: 200, autocapitalize: "off", spellcheck: "false" };
-  const host = h("input", { ...plain, name: "host", required: true, value: server?.host, placeholder: "smtp.example.org" });
+  const host = h("input", {
+    ...plain,
+    name: "host",
+    required: true,
+    value: server?.host,
+    placeholder: "smtp.example.org",
+  });
   // Providers often give the server and its port as one address.
   host.onchange = () => {
     const parts = /^([^:]+):(\d+)$/.exec(host.value.trim());
@@ -39,34 +67,67 @@ export async function mailServerForm({ page, query, saved }) {
     [, host.value, port.value] = parts;
     port.dispatchEvent(new Event("input", { bubbles: true }));
   };
-  const remove = () => ask(t("smtp.remove"), quiet(t("smtp.remove.hint")),
-    (_, key) => send("DELETE", `/v1/mail-server${query}`, undefined, key).then(() => saved(t("saved"))), submit(t("smtp.remove"), "danger"));
+  const remove = () =>
+    ask(
+      t("smtp.remove"),
+      quiet(t("smtp.remove.hint")),
+      (_, key) => send("DELETE", `/v1/mail-server${query}`, undefined, key).then(() => saved(t("saved"))),
+      submit(t("smtp.remove"), "danger"),
+    );
 
-  const element = form([
-    field(t("smtp.host"), host),
-    h("div", { class: "pair" }, field(t("smtp.security"), security), field(t("smtp.port"), port)),
-    h("div", { class: "pair" },
-      input(t("smtp.username"), "username", { ...plain, value: server?.username }),
-      h("label", { class: "field" }, h("span", {}, t("smtp.password")), password, passwordHint)),
-    input(t("smtp.sender"), "sender", { ...plain, required: true, value: server?.sender, inputmode: "email" }, t("smtp.sender.hint")),
-    h("hr"),
-    input(t("smtp.to"), "to", { type: "email", required: true, value: page.session.key_id.includes("@") ? page.session.key_id : null }, t("smtp.to.hint")),
-  ], [submit(t("smtp.save")), server && button(t("smtp.remove"), remove, "ghost danger")], async ({ to, ...given }, key) => {
-    const settings = { ...given, port: Number(given.port) };
-    await send("POST", `/v1/mail-server/test${query}`, { server: settings, to, language }, stepKey(key, 1)).catch(explain);
-    await send("PUT", `/v1/mail-server${query}`, settings, key);
-    await saved(t("smtp.saved", { to }));
-  });
+  const element = form(
+    [
+      field(t("smtp.host"), host),
+      h("div", { class: "pair" }, field(t("smtp.security"), security), field(t("smtp.port"), port)),
+      h(
+        "div",
+        { class: "pair" },
+        input(t("smtp.username"), "username", { ...plain, value: server?.username }),
+        h("label", { class: "field" }, h("span", {}, t("smtp.password")), password, passwordHint),
+      ),
+      input(
+        t("smtp.sender"),
+        "sender",
+        { ...plain, required: true, value: server?.sender, inputmode: "email" },
+        t("smtp.sender.hint"),
+      ),
+      h("hr"),
+      input(
+        t("smtp.to"),
+        "to",
+        { type: "email", required: true, value: page.session.key_id.includes("@") ? page.session.key_id : null },
+        t("smtp.to.hint"),
+      ),
+    ],
+    [submit(t("smtp.save")), server && button(t("smtp.remove"), remove, "ghost danger")],
+    async ({ to, ...given }, key) => {
+      const settings = { ...given, port: Number(given.port) };
+      await send("POST", `/v1/mail-server/test${query}`, { server: settings, to, language }, stepKey(key, 1)).catch(
+        explain,
+      );
+      await send("PUT", `/v1/mail-server${query}`, settings, key);
+      await saved(t("smtp.saved", { to }));
+    },
+  );
 
   function showPassword() {
     const given = values(element);
-    const isKept = server?.username && /** @type {const} */ (["host", "port", "security", "username"]).every((name) => given[name] === String(server[name]));
+    const isKept =
+      server?.username &&
+      /** @type {const} */ (["host", "port", "security", "username"]).every(
+        (name) => given[name] === String(server[name]),
+      );
     password.required = Boolean(given.username) && !isKept;
     fill(passwordHint, t(isKept ? "smtp.password.kept" : "smtp.password.hint"));
   }
   element.addEventListener("input", showPassword);
   showPassword();
-  return h("div", { class: "narrow stack" },
-    server ? callout("good", t("smtp.own", { host: server.host })) : callout(is_sending ? "info" : "warn", t(is_sending ? "smtp.shared" : "smtp.none")),
-    panel({ title: t("smtp.title"), icon: "mail", hint: t("smtp.hint") }, element));
+  return h(
+    "div",
+    { class: "narrow stack" },
+    server
+      ? callout("good", t("smtp.own", { host: server.host }))
+      : callout(is_sending ? "info" : "warn", t(is_sending ? "smtp.shared" : "smtp.none")),
+    panel({ title: t("smtp.title"), icon: "mail", hint: t("smtp.hint") }, element),
+  );
 }

@@ -12,9 +12,16 @@ export async function organisers(session, signal) {
   if (session.organiser) return [session.organiser];
   /** @type {Api["EventList"]} */
   const { events } = await get("/v1/events", signal);
-  const names = events.sort((a, b) => b.event_id - a.event_id).map(({ organiser }) => organiser).filter(Boolean);
+  const names = events
+    .sort((a, b) => b.event_id - a.event_id)
+    .map(({ organiser }) => organiser)
+    .filter(Boolean);
   return [...new Set(names.length ? names : [localStorage.getItem(STORED) ?? ""].filter(Boolean))];
 }
 
 /** Returns the only organiser that a session knows, or an empty name. @param {Api["Session"]} session @param {AbortSignal} [signal] */
-export const soleOrganiser = (session, signal) => organisers(session, signal).then((names) => (names.length === 1 ? names[0] : ""), () => "");
+export const soleOrganiser = (session, signal) =>
+  organisers(session, signal).then(
+    (names) => (names.length === 1 ? names[0] : ""),
+    () => "",
+  );

@@ -11,14 +11,38 @@ const STRIPE = { secret_key: "secret", webhook_secret: "secret", api: "https://a
 /** @type {Record<string, Record<string, string>>} Each kind's settings, with the type of control or the live address. */
 const KINDS = {
   stripe: STRIPE,
-  paypal: { merchant_id: "text", client_id: "text", client_secret: "secret", webhook_id: "text", api: "https://api-m.paypal.com" },
-  alipay: { app_id: "text", private_key: "key", alipay_key: "key", api: "https://openapi.alipay.com/gateway.do", mobile_web: "on" },
+  paypal: {
+    merchant_id: "text",
+    client_id: "text",
+    client_secret: "secret",
+    webhook_id: "text",
+    api: "https://api-m.paypal.com",
+  },
+  alipay: {
+    app_id: "text",
+    private_key: "key",
+    alipay_key: "key",
+    api: "https://openapi.alipay.com/gateway.do",
+    mobile_web: "on",
+  },
   wechatpay: {
-    merchant_id: "text", app_id: "text", serial: "text", private_key: "key", api_v3_key: "secret", wechatpay_key_id: "text", wechatpay_key: "key",
-    api: "https://api.mch.weixin.qq.com", h5: "on",
+    merchant_id: "text",
+    app_id: "text",
+    serial: "text",
+    private_key: "key",
+    api_v3_key: "secret",
+    wechatpay_key_id: "text",
+    wechatpay_key: "key",
+    api: "https://api.mch.weixin.qq.com",
+    h5: "on",
   },
   unionpay: {
-    merchant_id: "text", serial: "text", private_key: "key", issuer: "key", api: "https://gateway.95516.com", file_api: "https://filedownload.95516.com",
+    merchant_id: "text",
+    serial: "text",
+    private_key: "key",
+    issuer: "key",
+    api: "https://gateway.95516.com",
+    file_api: "https://filedownload.95516.com",
     is_test: "off",
   },
   stripe_platform: STRIPE,
@@ -29,7 +53,9 @@ const STRIPE_EVENTS = "checkout.session.*, charge.refunded, charge.refund.update
 
 /** @type {Record<string, string>} The providers at which a webhook must be registered, and its events. */
 const WEBHOOK_EVENTS = {
-  stripe: STRIPE_EVENTS, stripe_platform: STRIPE_EVENTS, paypal: "CHECKOUT.ORDER.APPROVED, PAYMENT.CAPTURE.*, PAYMENT.REFUND.*, CUSTOMER.DISPUTE.*",
+  stripe: STRIPE_EVENTS,
+  stripe_platform: STRIPE_EVENTS,
+  paypal: "CHECKOUT.ORDER.APPROVED, PAYMENT.CAPTURE.*, PAYMENT.REFUND.*, CUSTOMER.DISPUTE.*",
 };
 
 /** @param {string} name */
@@ -42,9 +68,15 @@ export const isConnect = (kind) => kind.startsWith("stripe_");
 export const titleOf = ({ label, kind }) => label || t(`accounts.kind.${kind}`);
 
 /** @param {string} kind @param {string} address */
-export const webhook = (kind, address) => kind in WEBHOOK_EVENTS && [
-  quiet(t(kind === "stripe_platform" ? "accounts.webhook.platform" : "accounts.webhook", { events: WEBHOOK_EVENTS[kind] })), copyable(address),
-];
+export const webhook = (kind, address) =>
+  kind in WEBHOOK_EVENTS && [
+    quiet(
+      t(kind === "stripe_platform" ? "accounts.webhook.platform" : "accounts.webhook", {
+        events: WEBHOOK_EVENTS[kind],
+      }),
+    ),
+    copyable(address),
+  ];
 
 /** A button that runs a connection test. @param {HTMLElement} outcome Shows the result. @param {() => Promise<unknown> | false} test */
 export function testButton(outcome, test) {
@@ -53,9 +85,24 @@ export function testButton(outcome, test) {
     if (!running) return;
     control.ariaBusy = "true";
     fill(outcome);
-    fill(outcome, await running.then(() => callout("good", t("accounts.test.passed")),
-      (error) => (error.reason === "CONFLICT" ? callout("bad", h("strong", {}, t("accounts.test.failed")),
-        h("p", { lang: "en", class: "team-wrap" }, error.message.replace(/^the connection test failed: (refused[a-z ]*: )?/, ""))) : problemBox(error, null))));
+    fill(
+      outcome,
+      await running.then(
+        () => callout("good", t("accounts.test.passed")),
+        (error) =>
+          error.reason === "CONFLICT"
+            ? callout(
+                "bad",
+                h("strong", {}, t("accounts.test.failed")),
+                h(
+                  "p",
+                  { lang: "en", class: "team-wrap" },
+                  error.message.replace(/^the connection test failed: (refused[a-z ]*: )?/, ""),
+                ),
+              )
+            : problemBox(error, null),
+      ),
+    );
     outcome.scrollIntoView({ block: "nearest" });
     control.ariaBusy = null;
   });
@@ -69,21 +116,60 @@ function control(name, type, platforms, known) {
   const plain = { autocapitalize: "off", spellcheck: "false" };
   const secret = { ...plain, required: !known, placeholder: known && t("accounts.kept") };
   switch (type) {
-    case "secret": return input(label, name, { ...secret, type: "password", pattern: name === "webhook_secret" && "\\s*whsec_.+", autocomplete: "new-password" }, hint);
-    case "key": return field(label, h("textarea", { ...secret, name, rows: 3, autocomplete: "off" }), t("accounts.key.hint"));
-    case "on": case "off": return check(label, name, value ? value === "true" : type === "on");
-    case "platform": return field(label, select({ name, required: true }, platforms.map((one) => [one, one]), value));
-    case "number": return input(label, name, { value, inputmode: "decimal", placeholder: "0" }, hint);
-    default: return input(label, name, { ...plain, required: true, value: value ?? (type === "text" ? "" : type) }, hint);
+    case "secret":
+      return input(
+        label,
+        name,
+        {
+          ...secret,
+          type: "password",
+          pattern: name === "webhook_secret" && "\\s*whsec_.+",
+          autocomplete: "new-password",
+        },
+        hint,
+      );
+    case "key":
+      return field(label, h("textarea", { ...secret, name, rows: 3, autocomplete: "off" }), t("accounts.key.hint"));
+    case "on":
+    case "off":
+      return check(label, name, value ? value === "true" : type === "on");
+    case "platform":
+      return field(
+        label,
+        select(
+          { name, required: true },
+          platforms.map((one) => [one, one]),
+          value,
+        ),
+      );
+    case "number":
+      return input(label, name, { value, inputmode: "decimal", placeholder: "0" }, hint);
+    default:
+      return input(label, name, { ...plain, required: true, value: value ?? (type === "text" ? "" : type) }, hint);
   }
 }
 
 /** @param {Page} page @param {Api["PaymentAccounts"]} list @param {string} organiser @param {Api["PaymentAccount"]} [known] */
 export function editAccount(page, { platforms, public_url }, organiser, known) {
-  const kinds = Object.keys(KINDS).filter((one) => (one === "stripe_connect" ? platforms?.length : platforms || !isConnect(one)));
-  const kind = select({ name: "kind", disabled: Boolean(known), onchange: showFields }, kinds.map((one) => [one, t(`accounts.kind.${one}`)]), known?.kind);
-  const base = h("input", { name: "public_url", inputmode: "url", value: known?.public_url ?? (public_url || url("/").slice(0, -1)), oninput: showWebhook });
-  const [fields, address, outcome] = [h("div", { class: "form" }), h("div", { class: "form" }), h("div", { role: "status" })];
+  const kinds = Object.keys(KINDS).filter((one) =>
+    one === "stripe_connect" ? platforms?.length : platforms || !isConnect(one),
+  );
+  const kind = select(
+    { name: "kind", disabled: Boolean(known), onchange: showFields },
+    kinds.map((one) => [one, t(`accounts.kind.${one}`)]),
+    known?.kind,
+  );
+  const base = h("input", {
+    name: "public_url",
+    inputmode: "url",
+    value: known?.public_url ?? (public_url || url("/").slice(0, -1)),
+    oninput: showWebhook,
+  });
+  const [fields, address, outcome] = [
+    h("div", { class: "form" }),
+    h("div", { class: "form" }),
+    h("div", { role: "status" }),
+  ];
   // The provider wants the webhook's address before it gives out the secret, so the name must survive a closed dialog.
   const draft = `onsale-payment-account ${organiser}`;
   const suffix = localStorage.getItem(draft) ?? newKey().slice(-6);
@@ -94,32 +180,69 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     fill(address, webhook(kind.value, `${base.value.trim().replace(/\/+$/, "")}/payments/${name()}/webhook`));
   }
   function showFields() {
-    fill(fields, Object.entries(KINDS[kind.value]).map(([setting, type]) => control(setting, type, platforms ?? [], known)));
+    fill(
+      fields,
+      Object.entries(KINDS[kind.value]).map(([setting, type]) => control(setting, type, platforms ?? [], known)),
+    );
     fill(outcome);
     showWebhook();
   }
   /** @param {Record<string, string>} given */
   const body = (given) => ({
-    organiser: kind.value === "stripe_platform" ? "" : organiser, kind: kind.value, label: given.label, public_url: given.public_url,
+    organiser: kind.value === "stripe_platform" ? "" : organiser,
+    kind: kind.value,
+    label: given.label,
+    public_url: given.public_url,
     requests_per_s: given.requests_per_s ? Number(given.requests_per_s) : undefined,
-    settings: Object.fromEntries(Object.entries(KINDS[kind.value]).map(([setting, type]) => [setting, ["on", "off"].includes(type) ? setting in given : given[setting]])),
+    settings: Object.fromEntries(
+      Object.entries(KINDS[kind.value]).map(([setting, type]) => [
+        setting,
+        ["on", "off"].includes(type) ? setting in given : given[setting],
+      ]),
+    ),
   });
-  const test = () => Boolean(base.form?.reportValidity()) && send("POST", `${pathOf(name())}/test`, body(values(/** @type {HTMLFormElement} */ (base.form))));
+  const test = () =>
+    Boolean(base.form?.reportValidity()) &&
+    send("POST", `${pathOf(name())}/test`, body(values(/** @type {HTMLFormElement} */ (base.form))));
 
   showFields();
-  ask(known ? titleOf(known) : t("accounts.add"), [
-    known && quiet(t("accounts.edit.hint")),
-    h("div", { class: "pair" }, field(t("accounts.kind"), kind), input(t("accounts.label"), "label", { maxlength: 200, value: known?.label })),
-    address, fields,
-    h("details", {}, h("summary", {}, t("accounts.more")), h("div", { class: "form" },
-      field(t("accounts.public_url"), base, t("accounts.public_url.hint")),
-      input(t("accounts.rate"), "requests_per_s", { type: "number", min: 0, max: 100000, value: known?.requests_per_s }, t("accounts.rate.hint")))),
-    outcome,
-  ], async (given, key) => {
-    if (!known && localStorage.getItem(draft) !== suffix) throw new Error(t("accounts.stale"));
-    await send("PUT", pathOf(name()), body(given), key);
-    if (!known) localStorage.removeItem(draft);
-    notify(t("saved"));
-    await page.reload();
-  }, [submit(t("save")), testButton(outcome, test)]);
+  ask(
+    known ? titleOf(known) : t("accounts.add"),
+    [
+      known && quiet(t("accounts.edit.hint")),
+      h(
+        "div",
+        { class: "pair" },
+        field(t("accounts.kind"), kind),
+        input(t("accounts.label"), "label", { maxlength: 200, value: known?.label }),
+      ),
+      address,
+      fields,
+      h(
+        "details",
+        {},
+        h("summary", {}, t("accounts.more")),
+        h(
+          "div",
+          { class: "form" },
+          field(t("accounts.public_url"), base, t("accounts.public_url.hint")),
+          input(
+            t("accounts.rate"),
+            "requests_per_s",
+            { type: "number", min: 0, max: 100000, value: known?.requests_per_s },
+            t("accounts.rate.hint"),
+          ),
+        ),
+      ),
+      outcome,
+    ],
+    async (given, key) => {
+      if (!known && localStorage.getItem(draft) !== suffix) throw new Error(t("accounts.stale"));
+      await send("PUT", pathOf(name()), body(given), key);
+      if (!known) localStorage.removeItem(draft);
+      notify(t("saved"));
+      await page.reload();
+    },
+    [submit(t("save")), testButton(outcome, test)],
+  );
 }

@@ -15,13 +15,14 @@ export const pathOf = ({ event_id }) => `/v1/events/${event_id}`;
 export const isUpcoming = ({ phase }) => phase !== "closed" && phase !== "cancelled";
 
 /** Returns whether a sales window or a waiting room will open the sale. @param {Performance} performance */
-export const isScheduled = ({ phase, sale_opens_at }) => phase === "announced" && Date.parse(sale_opens_at ?? "") > now();
+export const isScheduled = ({ phase, sale_opens_at }) =>
+  phase === "announced" && Date.parse(sale_opens_at ?? "") > now();
 
 /** Returns the performances of a series, the earliest first. @param {number | string} seriesId @param {AbortSignal} signal */
 export async function ofSeries(seriesId, signal) {
   /** @type {Api["CatalogueEvent"][]} */
   const all = [];
-  for (let page = ""; page != null; ) {
+  for (let page = ""; page != null;) {
     const found = await get(`/v1/catalogue?series=${encodeURIComponent(seriesId)}&page_size=1000&page=${page}`, signal);
     all.push(...found.events);
     page = found.next_page;
@@ -30,8 +31,14 @@ export async function ofSeries(seriesId, signal) {
 }
 
 /** Returns the page's event as a performance. @param {Page} page @returns {Performance} */
-export const ofPage = ({ event, listing }) =>
-  ({ ...event, listing, starts_at: event.starts_at_local, address: event.address ?? "", time_zone: listing.zone, phase: event.cancelled ? "cancelled" : event.phase });
+export const ofPage = ({ event, listing }) => ({
+  ...event,
+  listing,
+  starts_at: event.starts_at_local,
+  address: event.address ?? "",
+  time_zone: listing.zone,
+  phase: event.cancelled ? "cancelled" : event.phase,
+});
 
 /** Repeats a request on a series until it has reached every performance. Returns its notes.
  * @param {string} method @param {{event_id: number}} event @param {(pending: unknown[] | null) => unknown} body */
@@ -44,7 +51,8 @@ async function complete(method, event, body) {
     /** @type {Api["SeriesResult"]} */
     const { performances, warnings } = await send(method, `${pathOf(event)}/series`, body(pending));
     // The notes of a copy repeat the warnings about the original's files.
-    for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))]) notes.add(note);
+    for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))])
+      notes.add(note);
     const failure = performances.find(({ error }) => error)?.error;
     if (failure) throw Object.assign(new Problem(failure), { isPartial: true });
     pending = performances.filter(({ outcome }) => outcome === "pending").map(({ event_id }) => event_id);
@@ -54,7 +62,8 @@ async function complete(method, event, body) {
 }
 
 /** Copies an event to start times by the venue's clocks. @param {{event_id: number}} original @param {string[]} dates */
-export const addDates = (original, dates, fixed_sale_dates = false) => complete("POST", original, () => ({ dates, fixed_sale_dates }));
+export const addDates = (original, dates, fixed_sale_dates = false) =>
+  complete("POST", original, () => ({ dates, fixed_sale_dates }));
 
 /** @param {Performance} performance @param {Change} change @returns {Promise<string[]>} */
 async function changeOne(performance, { published, state, leave_test_mode }) {
@@ -62,22 +71,37 @@ async function changeOne(performance, { published, state, leave_test_mode }) {
   if (leave_test_mode) return (await send("POST", `${path}/leave-test-mode`)).warnings;
   /** @type {[Api["EventSummary"], Api["Listing"]]} */
   const [{ phase }, listing] = await Promise.all([get(path), get(`${path}/listing`)]);
-  if (state === "open" && phase !== "open" && !isScheduled(performance)) await send("POST", `${path}/${phase === "paused" ? "resume" : "open"}`);
+  if (state === "open" && phase !== "open" && !isScheduled(performance))
+    await send("POST", `${path}/${phase === "paused" ? "resume" : "open"}`);
   if (published === listing.draft) await send("PUT", `${path}/listing`, { ...listing, draft: !published });
   return [];
 }
 
 /** Shows notes from the server once the next page has opened. @param {string[]} notes */
 export function showNotes(notes) {
-  if (notes.length) addEventListener("opened", () => tell(t("series.notes"), notes.map((note) => h("p", {}, detail(note)))), { once: true });
+  if (notes.length)
+    addEventListener(
+      "opened",
+      () =>
+        tell(
+          t("series.notes"),
+          notes.map((note) => h("p", {}, detail(note))),
+        ),
+      { once: true },
+    );
 }
 
 /** Changes performances and reloads the page. It is safe to repeat. @param {Page} page @param {Performance[]} performances @param {Change} change */
 export async function changeAll(page, performances, change) {
   const [first] = performances;
-  showNotes(first.series_id
-    ? await complete("PATCH", first, (pending) => ({ ...change, only: { events: pending ?? performances.map(({ event_id }) => event_id) } }))
-    : await changeOne(first, change));
+  showNotes(
+    first.series_id
+      ? await complete("PATCH", first, (pending) => ({
+          ...change,
+          only: { events: pending ?? performances.map(({ event_id }) => event_id) },
+        }))
+      : await changeOne(first, change),
+  );
   notify(t("saved"));
   await page.reload();
 }

@@ -16,7 +16,10 @@ const LOGO_BYTES_MAX = 256 << 10;
 async function shrinkLogo(file) {
   // Unlike `createImageBitmap`, an image element also reads SVG.
   const picture = h("img", { src: URL.createObjectURL(file) });
-  await picture.decode().catch(() => Promise.reject(new Error(t("details.picture.unreadable")))).finally(() => URL.revokeObjectURL(picture.src));
+  await picture
+    .decode()
+    .catch(() => Promise.reject(new Error(t("details.picture.unreadable"))))
+    .finally(() => URL.revokeObjectURL(picture.src));
   for (let scale = Math.min(900 / picture.width, 300 / picture.height); ; scale *= 0.7) {
     const canvas = new OffscreenCanvas(Math.ceil(picture.width * scale), Math.ceil(picture.height * scale));
     const context = /** @type {OffscreenCanvasRenderingContext2D} */ (canvas.getContext("2d"));
@@ -31,17 +34,34 @@ async function shrinkLogo(file) {
  * @param {Api["Profile"]} profile @param {[keyof Api["ProfileText"], number, number][]} parts Name, rows and maximum length. */
 function translated({ texts }, parts) {
   const tags = [...new Set([language, "en", "zh", ...Object.keys(texts)])];
-  const groups = tags.map((tag) => h("div", { class: "form", hidden: tag !== language }, parts.map(([part, rows, maxlength]) =>
-    field(t(`profile.${part}`), h("textarea", { name: `${part}:${tag}`, class: "prose", rows, maxlength }, texts[tag]?.[part]), t(`profile.${part}.hint`)))));
-  const switcher = segmented(t("language"), "language", tags.map((tag) => [tag, { en: "English", zh: "中文" }[tag] ?? tag]), language);
-  switcher.onchange = ({ target }) => groups.forEach((group, at) => (group.hidden = tags[at] !== /** @type {HTMLInputElement} */ (target).value));
+  const groups = tags.map((tag) =>
+    h(
+      "div",
+      { class: "form", hidden: tag !== language },
+      parts.map(([part, rows, maxlength]) =>
+        field(
+          t(`profile.${part}`),
+          h("textarea", { name: `${part}:${tag}`, class: "prose", rows, maxlength }, texts[tag]?.[part]),
+          t(`profile.${part}.hint`),
+        ),
+      ),
+    ),
+  );
+  const switcher = segmented(
+    t("language"),
+    "language",
+    tags.map((tag) => [tag, { en: "English", zh: "中文" }[tag] ?? tag]),
+    language,
+  );
+  switcher.onchange = ({ target }) =>
+    groups.forEach((group, at) => (group.hidden = tags[at] !== /** @type {HTMLInputElement} */ (target).value));
   return [switcher, groups];
 }
 
 /** @param {Settings} settings @param {Child} fields @param {() => Promise<object>} [more] Returns changes that are in no field. */
 function profileForm({ query, saved }, fields, more) {
   const element = form(fields, submit(t("save")), async (given, key) => {
-    const profile = { ...await get(`/v1/profile${query}`), ...await more?.() };
+    const profile = { ...(await get(`/v1/profile${query}`)), ...(await more?.()) };
     for (const [name, value] of Object.entries(given)) {
       if (name === "language" || value === initial[name]) continue;
       const [part, tag] = name.split(":");
@@ -65,8 +85,17 @@ export async function brandingForm(settings) {
   let logo;
   let logoUrl = profile.logo_id && `/v1/uploads/${profile.logo_id}`;
   const [sample, failure] = [h("div", { class: "setup-sample" }), h("div")];
-  const file = h("input", { type: "file", accept: "image/*", onchange: () => file.files?.[0] && shrinkLogo(file.files[0]).then(setLogo, (error) => fill(failure, problemBox(error, null))) });
-  const remove = button([icon("trash"), t("profile.logo.remove")], () => ((file.value = ""), setLogo(null)), "ghost small");
+  const file = h("input", {
+    type: "file",
+    accept: "image/*",
+    onchange: () =>
+      file.files?.[0] && shrinkLogo(file.files[0]).then(setLogo, (error) => fill(failure, problemBox(error, null))),
+  });
+  const remove = button(
+    [icon("trash"), t("profile.logo.remove")],
+    () => ((file.value = ""), setLogo(null)),
+    "ghost small",
+  );
   /** @param {Blob | null} chosen */
   function setLogo(chosen) {
     URL.revokeObjectURL(logoUrl);
@@ -74,25 +103,58 @@ export async function brandingForm(settings) {
     fill(failure);
     element.dispatchEvent(new Event("input", { bubbles: true }));
   }
-  const element = profileForm(settings, [
-    panel({ title: t("profile.look"), icon: "brush", hint: t("profile.look.hint") },
-      h("div", { class: "setup-when" },
-        input(t("profile.name"), "name", { value: profile.name || organiser, maxlength: 200 }),
-        input(t("profile.color"), "color", { type: "color", value: profile.color || DEFAULT_COLOUR })),
-      field(t("profile.logo"), file, t("profile.logo.hint")), failure, bar(remove)),
-    panel({ title: t("profile.words"), icon: "mail", hint: t("profile.fallback") }, translated(profile, [["message", 3, 1000], ["footer", 2, 1000]])),
-  ], async () => (logo === undefined ? {} : { logo_id: logo ? (await send("POST", `/v1/uploads${query}&name=logo.png`, logo)).upload_id : "" }));
+  const element = profileForm(
+    settings,
+    [
+      panel(
+        { title: t("profile.look"), icon: "brush", hint: t("profile.look.hint") },
+        h(
+          "div",
+          { class: "setup-when" },
+          input(t("profile.name"), "name", { value: profile.name || organiser, maxlength: 200 }),
+          input(t("profile.color"), "color", { type: "color", value: profile.color || DEFAULT_COLOUR }),
+        ),
+        field(t("profile.logo"), file, t("profile.logo.hint")),
+        failure,
+        bar(remove),
+      ),
+      panel(
+        { title: t("profile.words"), icon: "mail", hint: t("profile.fallback") },
+        translated(profile, [
+          ["message", 3, 1000],
+          ["footer", 2, 1000],
+        ]),
+      ),
+    ],
+    async () =>
+      logo === undefined
+        ? {}
+        : { logo_id: logo ? (await send("POST", `/v1/uploads${query}&name=logo.png`, logo)).upload_id : "" },
+  );
 
   function showSample() {
     const given = values(element);
     /** @type {HTMLElement} */ (remove.parentElement).hidden = !logoUrl;
     sample.style.borderTopColor = given.color;
-    fill(sample, logoUrl && h("img", { src: logoUrl, alt: "" }), h("strong", {}, given.name || organiser), h("hr"),
-      h("h3", {}, t("profile.sample.title")), h("p", {}, t("profile.sample.text")), h("p", {}, given[`message:${given.language}`]), h("small", {}, given[`footer:${given.language}`]));
+    fill(
+      sample,
+      logoUrl && h("img", { src: logoUrl, alt: "" }),
+      h("strong", {}, given.name || organiser),
+      h("hr"),
+      h("h3", {}, t("profile.sample.title")),
+      h("p", {}, t("profile.sample.text")),
+      h("p", {}, given[`message:${given.language}`]),
+      h("small", {}, given[`footer:${given.language}`]),
+    );
   }
   element.addEventListener("input", showSample);
   showSample();
-  return h("div", { class: "split" }, element, h("div", { class: "sticky" }, panel({ title: t("profile.sample"), icon: "eye" }, sample)));
+  return h(
+    "div",
+    { class: "split" },
+    element,
+    h("div", { class: "sticky" }, panel({ title: t("profile.sample"), icon: "eye" }, sample)),
+  );
 }
 
 /** @param {Settings} settings */
@@ -100,13 +162,30 @@ export async function legalForm(settings) {
   /** @type {Api["Profile"]} */
   const profile = await get(`/v1/profile${settings.query}`, settings.page.signal);
   /** @param {"email" | "phone" | "website" | "vat_number"} name */
-  const line = (name, type = "text") => input(t(`profile.${name}`), name, { type, value: profile[name], maxlength: 200 });
-  return h("div", { class: "narrow" }, profileForm(settings, [
-    panel({ title: t("profile.seller"), icon: "pin", hint: t("profile.seller.hint") },
-      field(t("profile.address"), h("textarea", { name: "address", class: "prose", rows: 3, maxlength: 300 }, profile.address)),
-      h("div", { class: "pair" }, line("email", "email"), line("phone", "tel")),
-      h("div", { class: "pair" }, line("website"), line("vat_number"))),
-    panel({ title: t("settings.legal"), icon: "file", hint: t("profile.legal.hint") },
-      translated(profile, [["terms", 7, 40000], ["privacy", 7, 40000], ["accessibility", 3, 40000]]), quiet(t("profile.fallback"))),
-  ]));
+  const line = (name, type = "text") =>
+    input(t(`profile.${name}`), name, { type, value: profile[name], maxlength: 200 });
+  return h(
+    "div",
+    { class: "narrow" },
+    profileForm(settings, [
+      panel(
+        { title: t("profile.seller"), icon: "pin", hint: t("profile.seller.hint") },
+        field(
+          t("profile.address"),
+          h("textarea", { name: "address", class: "prose", rows: 3, maxlength: 300 }, profile.address),
+        ),
+        h("div", { class: "pair" }, line("email", "email"), line("phone", "tel")),
+        h("div", { class: "pair" }, line("website"), line("vat_number")),
+      ),
+      panel(
+        { title: t("settings.legal"), icon: "file", hint: t("profile.legal.hint") },
+        translated(profile, [
+          ["terms", 7, 40000],
+          ["privacy", 7, 40000],
+          ["accessibility", 3, 40000],
+        ]),
+        quiet(t("profile.fallback")),
+      ),
+    ]),
+  );
 }

@@ -41,7 +41,13 @@ export function expand({ start, every, interval, weekdays, matinee, matineeDays,
       (every !== "week" || weekdays.includes(weekday(date))) && start.slice(11),
       matineeDays.includes(weekday(date)) && matinee,
     ];
-    starts.push(...[...new Set(times)].filter(Boolean).map((time) => `${date}T${time}`).sort().filter((clock) => !except.includes(clock)));
+    starts.push(
+      ...[...new Set(times)]
+        .filter(Boolean)
+        .map((time) => `${date}T${time}`)
+        .sort()
+        .filter((clock) => !except.includes(clock)),
+    );
   }
   return starts.slice(0, limit);
 }

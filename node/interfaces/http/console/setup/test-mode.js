@@ -16,10 +16,25 @@ export async function leaveTestMode(page, performances = [ofPage(page)]) {
   const chosen = current.filter((one) => performances.some(({ event_id }) => event_id === one.event_id));
   const count = chosen.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);
   const fields = [
-    h("strong", {}, performances.length > 1 ? `${name} · ${t("dates.total", { count: performances.length })}` : dated(name, starts_at)),
-    callout("warn", count > 0 && h("p", {}, h("strong", {}, t("testMode.tickets", { count }))), h("p", {}, t("testMode.deleted"))),
+    h(
+      "strong",
+      {},
+      performances.length > 1
+        ? `${name} · ${t("dates.total", { count: performances.length })}`
+        : dated(name, starts_at),
+    ),
+    callout(
+      "warn",
+      count > 0 && h("p", {}, h("strong", {}, t("testMode.tickets", { count }))),
+      h("p", {}, t("testMode.deleted")),
+    ),
     h("p", {}, t("testMode.kept")),
     quiet(t("testMode.final")),
   ];
-  ask(t("testMode.leave"), fields, () => changeAll(page, performances, { leave_test_mode: true }), submit(t("testMode.confirm"), "danger"));
+  ask(
+    t("testMode.leave"),
+    fields,
+    () => changeAll(page, performances, { leave_test_mode: true }),
+    submit(t("testMode.confirm"), "danger"),
+  );
 }

@@ -8,7 +8,14 @@ import { icon } from "../icons.js";
 import { clockAt, detail, language, momentOf, ownZone, t, time, word } from "../text.js";
 
 /** @type {Record<string, string>} The roles in the order of the form, with their icons. */
-export const ROLE_ICONS = { organiser: "calendar", "box-office": "ticket", scanner: "scan", auditor: "eye", operator: "settings", sre: "server" };
+export const ROLE_ICONS = {
+  organiser: "calendar",
+  "box-office": "ticket",
+  scanner: "scan",
+  auditor: "eye",
+  operator: "settings",
+  sre: "server",
+};
 /** These roles always belong to one organiser. */
 export const STAFF_ROLES = ["organiser", "box-office", "scanner"];
 /** No organiser has this name, because names are trimmed. */
@@ -25,21 +32,43 @@ const isStaff = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role))
 
 /** @param {string[]} offered @param {string[]} chosen */
 const roleFields = (offered, chosen) =>
-  h("fieldset", {}, h("legend", {}, t("team.roles")), h("div", { class: "choices team-roles" }, Object.keys(ROLE_ICONS).filter((role) => offered.includes(role)).map((role) =>
-    h("label", {}, icon(ROLE_ICONS[role]), h("span", {}, h("strong", {}, word("role", role)), h("small", {}, word("team.role", role))),
-      h("input", { type: "checkbox", name: `role:${role}`, checked: chosen.includes(role) })))));
+  h(
+    "fieldset",
+    {},
+    h("legend", {}, t("team.roles")),
+    h(
+      "div",
+      { class: "choices team-roles" },
+      Object.keys(ROLE_ICONS)
+        .filter((role) => offered.includes(role))
+        .map((role) =>
+          h(
+            "label",
+            {},
+            icon(ROLE_ICONS[role]),
+            h("span", {}, h("strong", {}, word("role", role)), h("small", {}, word("team.role", role))),
+            h("input", { type: "checkbox", name: `role:${role}`, checked: chosen.includes(role) }),
+          ),
+        ),
+    ),
+  );
 
 /** @param {string | null} [until] */
 const dayOf = (until) => (until ? clockAt(until, ownZone).slice(0, 10) : "");
 
 /** @param {string | null} [until] */
-const lastDayField = (until) => input(t("team.until"), "day", { type: "date", max: "9998-12-31", value: dayOf(until) }, t("team.until.hint"));
+const lastDayField = (until) =>
+  input(t("team.until"), "day", { type: "date", max: "9998-12-31", value: dayOf(until) }, t("team.until.hint"));
 
 /** @param {Record<string, string>} given @param {string | null} [until] Keeps its time of day unless the day changes. */
 function settings(given, until) {
   const roles = Object.keys(ROLE_ICONS).filter((role) => given[`role:${role}`]);
   if (!roles.length) throw new Error(t("team.roles.none"));
-  return { name: given.name, roles, until: given.day === dayOf(until) ? until : given.day ? momentOf(`${given.day}T23:59`, ownZone) : undefined };
+  return {
+    name: given.name,
+    roles,
+    until: given.day === dayOf(until) ? until : given.day ? momentOf(`${given.day}T23:59`, ownZone) : undefined,
+  };
 }
 
 /** Lets the platform's staff choose an organiser. A mistyped name would give access to no events, so known ones are listed.
@@ -48,14 +77,19 @@ export function organiserChoice(session, organisers, chosen = organisers[0] ?? A
   const typed = h("input", { required: true, maxlength: 200, autocomplete: "off" });
   const typedField = field(t("team.organiser.name"), typed, t("team.organiser.name.hint"));
   const fit = () => (typedField.hidden = typed.disabled = list.value !== ANOTHER);
-  const list = select({ onchange: fit }, [...organisers.map((name) => [name, name]), ["", t("access.all")], [ANOTHER, t("team.organiser.new")]], chosen);
+  const list = select(
+    { onchange: fit },
+    [...organisers.map((name) => [name, name]), ["", t("access.all")], [ANOTHER, t("team.organiser.new")]],
+    chosen,
+  );
   fit();
   /** @param {string[]} roles */
   function read(roles) {
     const name = typed.value.trim();
     const known = organisers.find((other) => other.toLowerCase() === name.toLowerCase());
-    const organiser = session.organiser ?? (list.value === ANOTHER ? known ?? name : list.value);
-    if (!organiser && (list.value === ANOTHER || roles.some((role) => STAFF_ROLES.includes(role)))) throw new Error(t("team.organiser.needed"));
+    const organiser = session.organiser ?? (list.value === ANOTHER ? (known ?? name) : list.value);
+    if (!organiser && (list.value === ANOTHER || roles.some((role) => STAFF_ROLES.includes(role))))
+      throw new Error(t("team.organiser.needed"));
     return organiser;
   }
   return { fields: !session.organiser && [field(t("team.organiser"), list), typedField], read };
@@ -65,18 +99,31 @@ export function organiserChoice(session, organisers, chosen = organisers[0] ?? A
 function showLink({ reload }, { member, link: address, expires_at, emailed, email_error }) {
   const about = { name: nameOf(member), email: member.username, until: time(expires_at, ownZone) };
   const content = [
-    emailed ? callout("good", t("team.link.sent", about))
-      : callout(email_error ? "warn" : "info", h("p", {}, t("team.link.unsent", about)),
-        email_error && h("p", {}, detail(email_error)), member.username.includes("@") && link(t("team.link.mail"), "#/settings/mail")),
+    emailed
+      ? callout("good", t("team.link.sent", about))
+      : callout(
+          email_error ? "warn" : "info",
+          h("p", {}, t("team.link.unsent", about)),
+          email_error && h("p", {}, detail(email_error)),
+          member.username.includes("@") && link(t("team.link.mail"), "#/settings/mail"),
+        ),
     h("div", { class: "team-link" }, copyable(address)),
-    quiet(t("team.link.hint", about), /^(localhost$|127\.|\[::1\])/.test(new URL(address).hostname) && ` ${t("team.link.local")}`),
+    quiet(
+      t("team.link.hint", about),
+      /^(localhost$|127\.|\[::1\])/.test(new URL(address).hostname) && ` ${t("team.link.local")}`,
+    ),
   ];
-  addEventListener("opened", () => tell(t(member.status === "invited" ? "team.link.invitation" : "team.link.reset", about), content), { once: true });
+  addEventListener(
+    "opened",
+    () => tell(t(member.status === "invited" ? "team.link.invitation" : "team.link.reset", about), content),
+    { once: true },
+  );
   reload();
 }
 
 /** @param {Page} page @param {Api["TeamMember"]} member @param {string} [key] */
-const sendLink = async (page, member, key) => showLink(page, await send("POST", `${pathOf(member)}/link`, { language, console_url: url("/") }, key));
+const sendLink = async (page, member, key) =>
+  showLink(page, await send("POST", `${pathOf(member)}/link`, { language, console_url: url("/") }, key));
 
 /** @param {Page} page @param {Api["Team"]} team */
 export function invite(page, { grantable_roles, organisers }) {
@@ -84,43 +131,82 @@ export function invite(page, { grantable_roles, organisers }) {
   const fields = [
     input(t("team.email"), "email", { required: true, inputmode: "email", autocapitalize: "none", autofocus: true }),
     input(t("column.name"), "name", { maxlength: 80 }),
-    organiser.fields, roleFields(grantable_roles, []), lastDayField(),
+    organiser.fields,
+    roleFields(grantable_roles, []),
+    lastDayField(),
   ];
-  ask(t("team.invite"), fields, async (given, key) => {
-    const chosen = settings(given);
-    showLink(page, await send("POST", "/v1/team", { ...chosen, email: given.email, organiser: organiser.read(chosen.roles), language, console_url: url("/") }, key));
-  }, submit(t("team.invite.submit")));
+  ask(
+    t("team.invite"),
+    fields,
+    async (given, key) => {
+      const chosen = settings(given);
+      showLink(
+        page,
+        await send(
+          "POST",
+          "/v1/team",
+          { ...chosen, email: given.email, organiser: organiser.read(chosen.roles), language, console_url: url("/") },
+          key,
+        ),
+      );
+    },
+    submit(t("team.invite.submit")),
+  );
 }
 
 /** @param {Page} page @param {Api["Team"]} team @param {Api["TeamMember"]} member */
 export function edit(page, { grantable_roles }, member) {
   const fields = [
     input(t("column.name"), "name", { maxlength: 80, value: member.name }),
-    roleFields(grantable_roles.filter((role) => member.organiser || !STAFF_ROLES.includes(role)), member.roles), lastDayField(member.until),
+    roleFields(
+      grantable_roles.filter((role) => member.organiser || !STAFF_ROLES.includes(role)),
+      member.roles,
+    ),
+    lastDayField(member.until),
   ];
-  ask(t("team.edit", { name: nameOf(member) }), fields, async (given, key) => {
-    /** @type {Api["TeamMember"]} */
-    const changed = await send("PUT", pathOf(member), settings(given, member.until), key);
-    if (member.key_id === page.session.key_id) return location.reload();
-    // A member who gets a role of the platform has to join again.
-    if (changed.status === "invited" && isStaff(member) && !isStaff(changed)) return sendLink(page, member).catch(partly);
-    notify(t("saved"));
-    page.reload();
-  }, submit(t("save")));
+  ask(
+    t("team.edit", { name: nameOf(member) }),
+    fields,
+    async (given, key) => {
+      /** @type {Api["TeamMember"]} */
+      const changed = await send("PUT", pathOf(member), settings(given, member.until), key);
+      if (member.key_id === page.session.key_id) return location.reload();
+      // A member who gets a role of the platform has to join again.
+      if (changed.status === "invited" && isStaff(member) && !isStaff(changed))
+        return sendLink(page, member).catch(partly);
+      notify(t("saved"));
+      page.reload();
+    },
+    submit(t("save")),
+  );
 }
 
 /** @param {Page} page @param {Api["TeamMember"]} member @param {string} title */
 export const renewLink = (page, member, title) =>
-  ask(title, quiet(t(member.status === "active" ? "team.reset.hint" : "team.resend.hint", { name: nameOf(member) })),
-    (_, key) => sendLink(page, member, key));
+  ask(
+    title,
+    quiet(t(member.status === "active" ? "team.reset.hint" : "team.resend.hint", { name: nameOf(member) })),
+    (_, key) => sendLink(page, member, key),
+  );
 
 /** @param {Page} page @param {Api["TeamMember"]} member */
 export function remove({ reload }, member) {
-  const mayHaveCreated = !member.status.startsWith("invit") && member.roles.some((role) => ["organiser", "operator"].includes(role));
+  const mayHaveCreated =
+    !member.status.startsWith("invit") && member.roles.some((role) => ["organiser", "operator"].includes(role));
   const fields = [quiet(t("team.remove.hint")), mayHaveCreated && check(t("team.remove.created"), "created", false)];
-  ask(t("team.remove", { name: nameOf(member) }), fields, async ({ created }, key) => {
-    await send("DELETE", `/v1/keys/${encodeURIComponent(member.key_id)}?with_created=${Boolean(created)}`, undefined, key);
-    notify(t("team.removed", { name: nameOf(member) }));
-    reload();
-  }, submit(t("remove"), "danger"));
+  ask(
+    t("team.remove", { name: nameOf(member) }),
+    fields,
+    async ({ created }, key) => {
+      await send(
+        "DELETE",
+        `/v1/keys/${encodeURIComponent(member.key_id)}?with_created=${Boolean(created)}`,
+        undefined,
+        key,
+      );
+      notify(t("team.removed", { name: nameOf(member) }));
+      reload();
+    },
+    submit(t("remove"), "danger"),
+  );
 }

@@ -5,7 +5,19 @@ import { t } from "../text.js";
 
 /** @param {string} username Tells a password manager which account the password is for. */
 export function newPassword(username) {
-  const field = input(t("password.new"), "new_password", { type: "password", required: true, minlength: 10, autocomplete: "new-password" }, t("password.hint"));
-  const show = h("input", { type: "checkbox", onchange: () => field.querySelector("input")?.setAttribute("type", show.checked ? "text" : "password") });
-  return [h("input", { hidden: true, autocomplete: "username", value: username }), field, h("label", { class: "check" }, show, t("password.show"))];
+  const field = input(
+    t("password.new"),
+    "new_password",
+    { type: "password", required: true, minlength: 10, autocomplete: "new-password" },
+    t("password.hint"),
+  );
+  const show = h("input", {
+    type: "checkbox",
+    onchange: () => field.querySelector("input")?.setAttribute("type", show.checked ? "text" : "password"),
+  });
+  return [
+    h("input", { hidden: true, autocomplete: "username", value: username }),
+    field,
+    h("label", { class: "check" }, show, t("password.show")),
+  ];
 }

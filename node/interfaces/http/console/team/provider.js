@@ -14,21 +14,56 @@ export async function providerPanel({ session, params, signal, may, reload }, or
   const known = await get(path, signal);
   const base = known.console_url ? `${known.console_url}/` : url("/");
   const saved = () => (notify(t("saved")), reload());
-  const edit = () => ask(t("sso"), [
-    quiet(t("sso.register")), copyable(`${base}sso/callback`),
-    input(t("sso.name"), "name", { required: true, maxlength: 60, value: known.name }, t("sso.name.hint")),
-    input(t("sso.issuer"), "issuer", { required: true, inputmode: "url", value: known.issuer }, t("sso.issuer.hint")),
-    input(t("sso.client"), "client_id", { required: true, value: known.client_id }),
-    input(t("sso.secret"), "client_secret", { type: "password", autocomplete: "new-password" }, known.has_secret ? t("sso.secret.kept") : undefined),
-  ], (given, key) => send("PUT", path, { ...given, client_secret: given.client_secret || undefined }, key).then(saved), submit(t("save")));
-  const turnOff = () => ask(t("sso.off.title"), quiet(t("sso.off.hint")), (_, key) => send("DELETE", path, undefined, key).then(saved), submit(t("sso.off"), "danger"));
-  const team = select({ onchange: () => (location.hash = `#/team?organiser=${encodeURIComponent(team.value)}`) },
-    [["", t("sso.platform")], ...organisers.map((name) => [name, name])], organiser);
-  const actions = may("keys:manage") && (known.issuer ? [button(t("edit"), edit), button(t("sso.off"), turnOff)] : button(t("sso.add"), edit));
-  return panel({ title: t("sso"), icon: "lock", hint: t("sso.hint"), actions },
+  const edit = () =>
+    ask(
+      t("sso"),
+      [
+        quiet(t("sso.register")),
+        copyable(`${base}sso/callback`),
+        input(t("sso.name"), "name", { required: true, maxlength: 60, value: known.name }, t("sso.name.hint")),
+        input(
+          t("sso.issuer"),
+          "issuer",
+          { required: true, inputmode: "url", value: known.issuer },
+          t("sso.issuer.hint"),
+        ),
+        input(t("sso.client"), "client_id", { required: true, value: known.client_id }),
+        input(
+          t("sso.secret"),
+          "client_secret",
+          { type: "password", autocomplete: "new-password" },
+          known.has_secret ? t("sso.secret.kept") : undefined,
+        ),
+      ],
+      (given, key) => send("PUT", path, { ...given, client_secret: given.client_secret || undefined }, key).then(saved),
+      submit(t("save")),
+    );
+  const turnOff = () =>
+    ask(
+      t("sso.off.title"),
+      quiet(t("sso.off.hint")),
+      (_, key) => send("DELETE", path, undefined, key).then(saved),
+      submit(t("sso.off"), "danger"),
+    );
+  const team = select(
+    { onchange: () => (location.hash = `#/team?organiser=${encodeURIComponent(team.value)}`) },
+    [["", t("sso.platform")], ...organisers.map((name) => [name, name])],
+    organiser,
+  );
+  const actions =
+    may("keys:manage") &&
+    (known.issuer ? [button(t("edit"), edit), button(t("sso.off"), turnOff)] : button(t("sso.add"), edit));
+  return panel(
+    { title: t("sso"), icon: "lock", hint: t("sso.hint"), actions },
     !session.organiser && organisers.length > 0 && h("div", { class: "team-scope" }, field(t("sso.for"), team)),
     known.issuer && [
-      bar(badge(t("sso.on"), "dot good"), h("strong", {}, known.name), h("span", { class: "quiet team-wrap" }, known.issuer)),
-      quiet(t("sso.link")), copyable(`${base}#${new URLSearchParams({ team: organiser })}`),
-    ]);
+      bar(
+        badge(t("sso.on"), "dot good"),
+        h("strong", {}, known.name),
+        h("span", { class: "quiet team-wrap" }, known.issuer),
+      ),
+      quiet(t("sso.link")),
+      copyable(`${base}#${new URLSearchParams({ team: organiser })}`),
+    ],
+  );
 }

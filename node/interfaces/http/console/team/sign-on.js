@@ -17,7 +17,10 @@ async function begin(provider) {
   const start = { provider, console_url: url("/") };
   /** @type {Api["SignOnStarted"]} */
   const started = await send("POST", "/v1/sso", start);
-  sessionStorage.setItem(ATTEMPT, JSON.stringify({ start, secret: started.secret, hash: location.hash.startsWith("#/") ? location.hash : "#/" }));
+  sessionStorage.setItem(
+    ATTEMPT,
+    JSON.stringify({ start, secret: started.secret, hash: location.hash.startsWith("#/") ? location.hash : "#/" }),
+  );
   location.assign(started.url);
 }
 
@@ -35,9 +38,13 @@ export function providerButtons() {
   const [list, outcome] = [h("div", { class: "team-providers" }), h("div")];
   /** @param {Api["SignOnOption"]} option */
   const offer = ({ provider, name }) =>
-    button([icon("lock"), t("sso.continue", { name })], () => begin(provider).catch((error) => fill(outcome, problemBox(error, null))));
+    button([icon("lock"), t("sso.continue", { name })], () =>
+      begin(provider).catch((error) => fill(outcome, problemBox(error, null))),
+    );
   get(withQuery("/v1/sso", { organiser: localStorage.getItem(TEAM) })).then(
-    ({ providers }) => providers.length && fill(list, h("p", { class: "team-or" }, t("sso.or")), providers.map(offer), outcome),
-    () => {}); // Passwords work without the list.
+    ({ providers }) =>
+      providers.length && fill(list, h("p", { class: "team-or" }, t("sso.or")), providers.map(offer), outcome),
+    () => {},
+  ); // Passwords work without the list.
   return list;
 }

@@ -22,28 +22,63 @@ const panels = new WeakMap();
 /** Returns the buttons that generate, import and withdraw a rule's codes. @param {Draft} draft @param {Row} rule */
 export function codeButtons(draft, rule) {
   const { page } = draft;
-  const uses = () => [Number(rule.uses_per_code) ? t("terms.generate.uses", { count: Number(rule.uses_per_code) }) : t("terms.generate.unlimited"), page.event.series_id ? ` ${t("terms.generate.series")}` : null];
-  const generate = () => ask(t("terms.generate"), [
-    quiet(uses()),
-    input(t("terms.generate.count"), "count", { type: "number", min: 1, max: 100000, value: 50, required: true }),
-    input(t("terms.generate.prefix"), "prefix", { maxlength: 20, pattern: "[A-Za-z0-9\\-]*", placeholder: "PRESS" }),
-  ], async ({ count, prefix }, key) => {
-    const { added } = await send("POST", `${page.path}/codes/generate`, { rule: rule.id, count: Number(count), prefix: prefix.trim() || null }, key);
-    notify(t("terms.generate.done", { count: added }));
-    page.reload();
-  });
-  const withdraw = () => ask(t("terms.withdraw"), [quiet(t("terms.withdraw.hint")), input(t("terms.withdraw.codes"), "typed", {}, t("terms.withdraw.all"))], async ({ typed }, key) => {
-    const codes = typed.split(/[,;，；、]/).map((code) => code.trim()).filter(Boolean);
-    const { removed } = await send("POST", `${page.path}/codes/remove`, { rule: rule.id, codes, all: !typed.trim() }, key);
-    notify(t("terms.withdraw.done", { count: removed }));
-    page.reload();
-  }, submit(t("terms.withdraw"), "danger"));
+  const uses = () => [
+    Number(rule.uses_per_code)
+      ? t("terms.generate.uses", { count: Number(rule.uses_per_code) })
+      : t("terms.generate.unlimited"),
+    page.event.series_id ? ` ${t("terms.generate.series")}` : null,
+  ];
+  const generate = () =>
+    ask(
+      t("terms.generate"),
+      [
+        quiet(uses()),
+        input(t("terms.generate.count"), "count", { type: "number", min: 1, max: 100000, value: 50, required: true }),
+        input(t("terms.generate.prefix"), "prefix", {
+          maxlength: 20,
+          pattern: "[A-Za-z0-9\\-]*",
+          placeholder: "PRESS",
+        }),
+      ],
+      async ({ count, prefix }, key) => {
+        const { added } = await send(
+          "POST",
+          `${page.path}/codes/generate`,
+          { rule: rule.id, count: Number(count), prefix: prefix.trim() || null },
+          key,
+        );
+        notify(t("terms.generate.done", { count: added }));
+        page.reload();
+      },
+    );
+  const withdraw = () =>
+    ask(
+      t("terms.withdraw"),
+      [quiet(t("terms.withdraw.hint")), input(t("terms.withdraw.codes"), "typed", {}, t("terms.withdraw.all"))],
+      async ({ typed }, key) => {
+        const codes = typed
+          .split(/[,;，；、]/)
+          .map((code) => code.trim())
+          .filter(Boolean);
+        const { removed } = await send(
+          "POST",
+          `${page.path}/codes/remove`,
+          { rule: rule.id, codes, all: !typed.trim() },
+          key,
+        );
+        notify(t("terms.withdraw.done", { count: removed }));
+        page.reload();
+      },
+      submit(t("terms.withdraw"), "danger"),
+    );
   /** These act on the saved rule, and reload the page. @param {string} label @param {() => unknown} run */
-  const whenSaved = (label, run) => button(label, () => (draft.isDirty ? tell(label, quiet(t("terms.save.first"))) : run()), "small");
+  const whenSaved = (label, run) =>
+    button(label, () => (draft.isDirty ? tell(label, quiet(t("terms.save.first"))) : run()), "small");
   return bar(
     whenSaved(t("terms.generate"), generate),
     whenSaved(t("terms.import"), () => importDialog(page, "promo-codes", { rule: rule.id })),
-    whenSaved(t("terms.withdraw"), withdraw));
+    whenSaved(t("terms.withdraw"), withdraw),
+  );
 }
 
 /** Adds up the reports of several dates, with the most used codes first. @param {Row[]} rows */
@@ -52,7 +87,13 @@ function summed(rows) {
   const sums = new Map();
   for (const row of rows) {
     const key = JSON.stringify([row.code, row.rule, row.ticket_type, row.currency]);
-    const sum = sums.get(key) ?? { ...row, orders: 0, left: 0, minor: 0, decimals: row.discount.split(".")[1]?.length ?? 0 };
+    const sum = sums.get(key) ?? {
+      ...row,
+      orders: 0,
+      left: 0,
+      minor: 0,
+      decimals: row.discount.split(".")[1]?.length ?? 0,
+    };
     sum.orders += row.orders;
     sum.left += row.left ?? Infinity;
     sum.minor += Number(row.discount.replace(".", ""));
@@ -67,30 +108,67 @@ function useTable(draft, rows, query) {
   /** @param {string} text */
   const fold = (text) => text.toLowerCase().replace(/[\s-]/g, "");
   const found = query ? rows.filter(({ code }) => fold(code).includes(fold(query))) : rows;
-  const cells = found.slice(0, ROWS_MAX).map(({ code, rule, ticket_type, orders, left, minor, currency, decimals, isValid }) => [
-    h("span", {}, h("code", {}, code), !isValid && [" ", badge(t("terms.use.withdrawn"))]),
-    draft.rows(["prices", "rule"]).find(({ id }) => id?.toLowerCase() === rule)?.id ?? rule ?? ticket_type,
-    number(orders), left < Infinity ? number(left) : "–", money(minor, { currency, decimals }),
-  ]);
-  const headings = [t("terms.key.codes"), t("terms.key.id"), `#${t("column.orders")}`, `#${t("terms.use.left")}`, `#${t("terms.use.given")}`];
-  return [cells.length > 0 && table(t("terms.use"), headings, cells), cells.length < rows.length && quiet(t("terms.use.some", { shown: cells.length, all: rows.length }))];
+  const cells = found
+    .slice(0, ROWS_MAX)
+    .map(({ code, rule, ticket_type, orders, left, minor, currency, decimals, isValid }) => [
+      h("span", {}, h("code", {}, code), !isValid && [" ", badge(t("terms.use.withdrawn"))]),
+      draft.rows(["prices", "rule"]).find(({ id }) => id?.toLowerCase() === rule)?.id ?? rule ?? ticket_type,
+      number(orders),
+      left < Infinity ? number(left) : "–",
+      money(minor, { currency, decimals }),
+    ]);
+  const headings = [
+    t("terms.key.codes"),
+    t("terms.key.id"),
+    `#${t("column.orders")}`,
+    `#${t("terms.use.left")}`,
+    `#${t("terms.use.given")}`,
+  ];
+  return [
+    cells.length > 0 && table(t("terms.use"), headings, cells),
+    cells.length < rows.length && quiet(t("terms.use.some", { shown: cells.length, all: rows.length })),
+  ];
 }
 
 /** Returns the report, which stays hidden while there are no codes. @param {Draft} draft @param {Api["EventEntry"][]} dates */
 export function codeUse(draft, dates) {
   if (panels.has(draft) || !draft.saved.prices.text) return panels.get(draft);
   const { path, signal } = draft.page;
-  const [result, search] = [h("div", { class: "stack" }), h("input", { type: "search", hidden: true, "aria-label": t("terms.use.search"), placeholder: t("terms.use.search") })];
+  const [result, search] = [
+    h("div", { class: "stack" }),
+    h("input", {
+      type: "search",
+      hidden: true,
+      "aria-label": t("terms.use.search"),
+      placeholder: t("terms.use.search"),
+    }),
+  ];
   const first = dates.length > 1 && dates.length <= DATES_MAX ? "all" : "one";
-  const scope = dates.length > 1 ? segmented(t("terms.use.scope"), "scope", [["all", t("terms.dates.all")], ["one", t("terms.dates.this")]], first) : null;
+  const scope =
+    dates.length > 1
+      ? segmented(
+          t("terms.use.scope"),
+          "scope",
+          [
+            ["all", t("terms.dates.all")],
+            ["one", t("terms.dates.this")],
+          ],
+          first,
+        )
+      : null;
   const actions = exportLinks(`${path}/codes`, {}, t(scope ? "terms.use.export" : "export"));
-  const element = Object.assign(panel({ title: t("terms.use"), icon: "chart", actions }, scope, search, result), { hidden: true });
+  const element = Object.assign(panel({ title: t("terms.use"), icon: "chart", actions }, scope, search, result), {
+    hidden: true,
+  });
   let turn = 0;
   /** @param {string} which */
   async function load(which) {
     const mine = ++turn;
     try {
-      const reports = which === "all" ? await forEachDate(dates, (of) => getUnless("NO_PRICES", `${of}/codes`, signal)) : [await get(`${path}/codes`, signal)];
+      const reports =
+        which === "all"
+          ? await forEachDate(dates, (of) => getUnless("NO_PRICES", `${of}/codes`, signal))
+          : [await get(`${path}/codes`, signal)];
       if (mine !== turn) return;
       const rows = summed(reports.filter(Boolean).flatMap((report) => records(report)));
       const show = () => fill(result, useTable(draft, rows, search.value));
@@ -99,7 +177,10 @@ export function codeUse(draft, dates) {
       show();
     } catch (error) {
       element.hidden = false;
-      fill(result, problemBox(error, () => load(which)));
+      fill(
+        result,
+        problemBox(error, () => load(which)),
+      );
     }
   }
   scope?.addEventListener("change", ({ target }) => load(/** @type {HTMLInputElement} */ (target).value));

@@ -19,7 +19,8 @@ const CALLS_MAX = 4;
 const DATES_NAMED = 3;
 
 /** Returns the performances of an event's series, or the event alone. @param {Page} page @returns {Promise<Entry[]>} */
-export const datesOf = async ({ event, path, signal }) => (event.series_id ? (await get(`${path}/series`, signal)).events : [event]);
+export const datesOf = async ({ event, path, signal }) =>
+  event.series_id ? (await get(`${path}/series`, signal)).events : [event];
 
 /** @param {Page} page @param {Entry} date */
 export const isThis = ({ event }, date) => date.event_id === event.event_id;
@@ -41,14 +42,18 @@ export async function forEachDate(dates, work) {
 
 /** Asks a question. Resolves to the chosen answer, or to "" if the user cancels.
  * @param {string} title @param {Child} content @param {string[][]} answers Value, label and look. @returns {Promise<string>} */
-export const decide = (title, content, answers) => new Promise((resolve) => {
-  const buttons = bar();
-  dialog(title, (close) => {
-    buttons.append(...answers.map(([value, label, look]) => button(label, () => (resolve(value), close()), look)), button(t("cancel"), close));
-    return [content, buttons];
+export const decide = (title, content, answers) =>
+  new Promise((resolve) => {
+    const buttons = bar();
+    dialog(title, (close) => {
+      buttons.append(
+        ...answers.map(([value, label, look]) => button(label, () => (resolve(value), close()), look)),
+        button(t("cancel"), close),
+      );
+      return [content, buttons];
+    });
+    buttons.closest("dialog")?.addEventListener("close", () => resolve(""));
   });
-  buttons.closest("dialog")?.addEventListener("close", () => resolve(""));
-});
 
 /** @param {Page} page @param {(Findings & {date: Entry})[]} found */
 function review(page, found) {
@@ -56,18 +61,48 @@ function review(page, found) {
   function grouped(of) {
     /** @type {Map<string, string[]>} */
     const dates = new Map();
-    for (const one of found) for (const key of of(one).map((cells) => JSON.stringify(cells))) dates.set(key, [...(dates.get(key) ?? []), dateName(page, one.date)]);
-    return [...dates].map(([key, all]) => [all.length > DATES_NAMED ? t("terms.dates.count", { count: all.length }) : new Intl.ListFormat(language).format(all), ...JSON.parse(key)]);
+    for (const one of found)
+      for (const key of of(one).map((cells) => JSON.stringify(cells)))
+        dates.set(key, [...(dates.get(key) ?? []), dateName(page, one.date)]);
+    return [...dates].map(([key, all]) => [
+      all.length > DATES_NAMED
+        ? t("terms.dates.count", { count: all.length })
+        : new Intl.ListFormat(language).format(all),
+      ...JSON.parse(key),
+    ]);
   }
-  const [errors, conflicts] = [grouped((one) => one.errors.slice(0, 1).map((error) => [error])), grouped((one) => one.conflicts)];
+  const [errors, conflicts] = [
+    grouped((one) => one.errors.slice(0, 1).map((error) => [error])),
+    grouped((one) => one.conflicts),
+  ];
   const rest = found.filter((one) => !one.errors.length).length;
-  const headings = [t("terms.conflict.date"), t("terms.conflict.setting"), t("terms.conflict.saved"), t("terms.conflict.yours")];
+  const headings = [
+    t("terms.conflict.date"),
+    t("terms.conflict.setting"),
+    t("terms.conflict.saved"),
+    t("terms.conflict.yours"),
+  ];
   const answers = conflicts.length
-    ? [["keep", t("terms.conflict.keep"), "primary"], ["overwrite", t("terms.conflict.overwrite")]]
+    ? [
+        ["keep", t("terms.conflict.keep"), "primary"],
+        ["overwrite", t("terms.conflict.overwrite")],
+      ]
     : [["refuse", t("terms.dates.rest", { count: rest }), "primary"]];
-  return decide(t(conflicts.length ? "terms.conflict" : "terms.dates.refused"), h("div", { class: "stack wide" },
-    conflicts.length > 0 && [quiet(t(found.length > 1 ? "terms.conflict.series" : "terms.conflict.hint")), table(t("terms.conflict"), headings, conflicts)],
-    errors.map(([dates, error]) => callout("bad", h("strong", {}, t("terms.dates.skipped", { dates })), h("p", {}, error)))), rest ? answers : []);
+  return decide(
+    t(conflicts.length ? "terms.conflict" : "terms.dates.refused"),
+    h(
+      "div",
+      { class: "stack wide" },
+      conflicts.length > 0 && [
+        quiet(t(found.length > 1 ? "terms.conflict.series" : "terms.conflict.hint")),
+        table(t("terms.conflict"), headings, conflicts),
+      ],
+      errors.map(([dates, error]) =>
+        callout("bad", h("strong", {}, t("terms.dates.skipped", { dates })), h("p", {}, error)),
+      ),
+    ),
+    rest ? answers : [],
+  );
 }
 
 /** Resolves to whether the page's own performance has nothing left to save. `write` must be safe to repeat.
@@ -78,14 +113,19 @@ export async function saveDates(page, dates, inspect, write) {
   const found = all.filter(({ date, cancelled }) => !cancelled || isThis(page, date));
   const choice = found.some((one) => one.errors.length || one.conflicts.length) ? await review(page, found) : "refuse";
   if (!choice) return false;
-  const valid = new Map(found.filter((one) => !one.errors.length).map((one) => [one.date, one.conflicts.length ? choice : "refuse"]));
+  const valid = new Map(
+    found.filter((one) => !one.errors.length).map((one) => [one.date, one.conflicts.length ? choice : "refuse"]),
+  );
   let done = 0;
   // This performance comes last. After an interruption it has its old values, so the same edit can be made again.
   for (const isOwn of [false, true]) {
-    await forEachDate([...valid.keys()].filter((date) => isThis(page, date) === isOwn), async (path, date) => {
-      await write(path, date, valid.get(date) ?? "refuse");
-      if (++done < valid.size) notify(t("terms.saving", { done, all: valid.size }));
-    }).catch((error) => (done ? partly(error) : Promise.reject(error)));
+    await forEachDate(
+      [...valid.keys()].filter((date) => isThis(page, date) === isOwn),
+      async (path, date) => {
+        await write(path, date, valid.get(date) ?? "refuse");
+        if (++done < valid.size) notify(t("terms.saving", { done, all: valid.size }));
+      },
+    ).catch((error) => (done ? partly(error) : Promise.reject(error)));
   }
   notify(page.event.series_id ? t("terms.saved", { count: done }) : t("saved"));
   return found.every(({ date }) => valid.has(date) || !isThis(page, date));
@@ -94,25 +134,45 @@ export async function saveDates(page, dates, inspect, write) {
 /** @typedef {(dates: Entry[], options: Record<string, string>) => Promise<unknown>} Save */
 
 /** @param {Page} page @param {Entry[]} dates */
-const upcoming = (page, dates) => dates.filter((date) => isThis(page, date) || !date.starts_at || Date.parse(date.starts_at) > now());
+const upcoming = (page, dates) =>
+  dates.filter((date) => isThis(page, date) || !date.starts_at || Date.parse(date.starts_at) > now());
 
 /** @param {Page} page @param {Entry[]} dates @param {Save} save @param {Child} options Further fields. */
 export function chooseDates(page, dates, save, options) {
   const ticked = upcoming(page, dates);
-  const list = h("div", { class: "terms-dates" }, dates.map((date) => check(dateName(page, date), `date-${date.event_id}`, ticked.includes(date))));
+  const list = h(
+    "div",
+    { class: "terms-dates" },
+    dates.map((date) => check(dateName(page, date), `date-${date.event_id}`, ticked.includes(date))),
+  );
   /** @param {string} label @param {(date: Entry) => boolean} isMeant */
-  const only = (label, isMeant) => button(label, () => list.querySelectorAll("input").forEach((box, at) => (box.checked = isMeant(dates[at]))), "small");
+  const only = (label, isMeant) =>
+    button(
+      label,
+      () => list.querySelectorAll("input").forEach((box, at) => (box.checked = isMeant(dates[at]))),
+      "small",
+    );
   /** @param {Entry} date */
   const clock = (date) => date.starts_at_local?.slice(11, 16) ?? "";
   const clocks = [...new Set(dates.map(clock))].filter(Boolean).sort();
-  ask(t("terms.dates.title"), [
-    bar(only(t("terms.dates.all"), () => true), only(t("terms.dates.this"), (date) => isThis(page, date)), clocks.length > 1 && clocks.map((one) => only(one, (date) => clock(date) === one))),
-    list, options,
-  ], async (given) => {
-    const chosen = dates.filter((date) => given[`date-${date.event_id}`]);
-    if (!chosen.length) throw new Error(t("terms.dates.none"));
-    await save(chosen, given);
-  }, submit(t("save")));
+  ask(
+    t("terms.dates.title"),
+    [
+      bar(
+        only(t("terms.dates.all"), () => true),
+        only(t("terms.dates.this"), (date) => isThis(page, date)),
+        clocks.length > 1 && clocks.map((one) => only(one, (date) => clock(date) === one)),
+      ),
+      list,
+      options,
+    ],
+    async (given) => {
+      const chosen = dates.filter((date) => given[`date-${date.event_id}`]);
+      if (!chosen.length) throw new Error(t("terms.dates.none"));
+      await save(chosen, given);
+    },
+    submit(t("save")),
+  );
 }
 
 /** @param {Page} page @param {Entry[]} dates @param {Save} save @param {() => Child} options The further fields of the dialog. */
@@ -122,6 +182,10 @@ export function saveButtons(page, dates, save, options = () => null, label = t("
   return [
     button(t("terms.dates.choose"), () => chooseDates(page, dates, save, options())),
     action(t("terms.dates.only"), () => save(own, {})),
-    action(t(all.length < dates.length ? "terms.save.remaining" : "terms.save.all", { count: all.length }), () => save(all, {}), "primary"),
+    action(
+      t(all.length < dates.length ? "terms.save.remaining" : "terms.save.all", { count: all.length }),
+      () => save(all, {}),
+      "primary",
+    ),
   ];
 }

@@ -20,11 +20,26 @@ const KINDS = {
   amount: (fields) => fields.amount("off"),
   set: (fields) => fields.amount("price"),
   first: (fields) => [fields.amount("price"), fields.count("until_sold", { placeholder: "" })],
-  cheapest: (fields) => [fields.count("group", { placeholder: "" }), fields.count("take", { placeholder: "1" }), fields.percent("off", { placeholder: "100" })],
+  cheapest: (fields) => [
+    fields.count("group", { placeholder: "" }),
+    fields.count("take", { placeholder: "1" }),
+    fields.percent("off", { placeholder: "100" }),
+  ],
   bundle(fields) {
     const [counts, { types }] = [new Fields(fields.draft, [...fields.path, "of"]), fields.draft];
-    const removed = Object.keys(fields.get("of") ?? {}).filter((id) => types.every((type) => type.id !== id)).map((id) => ({ id }));
-    return [fields.amount("price"), [...types, ...removed].map((type) => counts.count(type.id, { label: nameOf(type), placeholder: "0", set: (count) => counts.set(type.id, count === "0" ? null : count) }))];
+    const removed = Object.keys(fields.get("of") ?? {})
+      .filter((id) => types.every((type) => type.id !== id))
+      .map((id) => ({ id }));
+    return [
+      fields.amount("price"),
+      [...types, ...removed].map((type) =>
+        counts.count(type.id, {
+          label: nameOf(type),
+          placeholder: "0",
+          set: (count) => counts.set(type.id, count === "0" ? null : count),
+        }),
+      ),
+    ];
   },
 };
 
@@ -38,7 +53,13 @@ function ruleRow(draft, rule, name) {
   /** @param {string} kind */
   function setKind(kind) {
     for (const key of [...KIND_KEYS, "give_rest"]) delete rule[key];
-    const first = { percent: { off: "10" }, amount: { off: "5" }, first: { until_sold: "100" }, cheapest: { group: "3" }, bundle: { of: { [draft.types[0].id]: "2" } } }[kind];
+    const first = {
+      percent: { off: "10" },
+      amount: { off: "5" },
+      first: { until_sold: "100" },
+      cheapest: { group: "3" },
+      bundle: { of: { [draft.types[0].id]: "2" } },
+    }[kind];
     // A new discount starts as one for groups, which these kinds are not.
     if (!isSaved && ["first", "cheapest", "bundle"].includes(kind)) delete rule.min_count;
     Object.assign(rule, { kind }, first);
@@ -50,21 +71,41 @@ function ruleRow(draft, rule, name) {
     if (!needsCode(rule)) rule.uses_per_code = "unlimited";
   }
   const uses = /^unlimited$/i.test(rule.uses_per_code) ? "" : rule.uses_per_code;
-  const row = fields.row(name, [
-    grid(
-      isPromo && fields.words("codes", { hint: t("terms.codes.hint"), set: (codes) => setCodes("codes", codes) }),
-      fields.text("id", { readonly: isSaved, hint: t(isSaved ? "terms.rule.name.fixed" : "terms.rule.name.hint") }),
-      fields.select("kind", Object.keys(KINDS).map((kind) => [kind, t(`terms.kind.${kind}`)]), { set: setKind }),
-      KINDS[rule.kind]?.(fields),
-      isPromo ? fields.count("uses_per_code", { value: uses, set: (count) => setCodes("uses_per_code", count) }) : fields.count("min_count", { placeholder: "1" }),
-      fields.time("until")),
-    fields.more(["id", "kind", "codes", "until", isPromo ? "uses_per_code" : "min_count", ...KIND_KEYS],
+  const row = fields.row(
+    name,
+    [
       grid(
-        fields.time("from"), isPromo && fields.count("min_count", { placeholder: "1" }), fields.amount("min_total", { placeholder: "0" }),
-        fields.count("uses"), fields.count("uses_per_buyer"), fields.amount("budget", { placeholder: t("terms.unlimited") })),
-      fields.types(), fields.sections(), fields.channels()),
-    isPromo && codeButtons(draft, rule),
-  ], () => (draft.order.code = ""));
+        isPromo && fields.words("codes", { hint: t("terms.codes.hint"), set: (codes) => setCodes("codes", codes) }),
+        fields.text("id", { readonly: isSaved, hint: t(isSaved ? "terms.rule.name.fixed" : "terms.rule.name.hint") }),
+        fields.select(
+          "kind",
+          Object.keys(KINDS).map((kind) => [kind, t(`terms.kind.${kind}`)]),
+          { set: setKind },
+        ),
+        KINDS[rule.kind]?.(fields),
+        isPromo
+          ? fields.count("uses_per_code", { value: uses, set: (count) => setCodes("uses_per_code", count) })
+          : fields.count("min_count", { placeholder: "1" }),
+        fields.time("until"),
+      ),
+      fields.more(
+        ["id", "kind", "codes", "until", isPromo ? "uses_per_code" : "min_count", ...KIND_KEYS],
+        grid(
+          fields.time("from"),
+          isPromo && fields.count("min_count", { placeholder: "1" }),
+          fields.amount("min_total", { placeholder: "0" }),
+          fields.count("uses"),
+          fields.count("uses_per_buyer"),
+          fields.amount("budget", { placeholder: t("terms.unlimited") }),
+        ),
+        fields.types(),
+        fields.sections(),
+        fields.channels(),
+      ),
+      isPromo && codeButtons(draft, rule),
+    ],
+    () => (draft.order.code = ""),
+  );
   if (isPromo) row.addEventListener("input", () => (draft.order.code = rule.codes?.[0] ?? ""));
   return row;
 }
@@ -80,9 +121,15 @@ function rulesPanel(draft, kind, icon, first) {
   });
   const rows = rules.map((rule, at) => ruleRow(draft, rule, t(`terms.${kind}`, { number: at + 1 })));
   const hint = [t(`terms.${kind}.hint`), draft.page.event.series_id ? ` ${t("terms.limits.series")}` : null];
-  return panel({ title: t(`terms.${kind}.title`), icon, hint }, group(RULES, rows.length ? [rows, bar(add)] : empty(icon, t(`terms.${kind}.none`), null, add)));
+  return panel(
+    { title: t(`terms.${kind}.title`), icon, hint },
+    group(RULES, rows.length ? [rows, bar(add)] : empty(icon, t(`terms.${kind}.none`), null, add)),
+  );
 }
 
 /** @param {Draft} draft @param {Api["EventEntry"][]} dates */
-export const discountsForm = (draft, dates) =>
-  [rulesPanel(draft, "promo", "tag", { uses_per_code: "unlimited" }), codeUse(draft, dates), rulesPanel(draft, "discount", "percent", { min_count: "10" })];
+export const discountsForm = (draft, dates) => [
+  rulesPanel(draft, "promo", "tag", { uses_per_code: "unlimited" }),
+  codeUse(draft, dates),
+  rulesPanel(draft, "discount", "percent", { min_count: "10" }),
+];

@@ -16,7 +16,8 @@ export const isSame = (one, other) =>
     : one === other;
 
 /** Returns a ticket type's name. @param {Row} type @returns {string} */
-export const nameOf = ({ id, name }) => (typeof name === "object" ? inLanguage(name) ?? name.en ?? Object.values(name)[0] : name) ?? id;
+export const nameOf = ({ id, name }) =>
+  (typeof name === "object" ? (inLanguage(name) ?? name.en ?? Object.values(name)[0]) : name) ?? id;
 
 /** @param {Row} row A rule or ticket type. */
 export const needsCode = (row) => Boolean(row.codes || row.uses_per_code);
@@ -44,7 +45,11 @@ export class Draft extends EventTarget {
     this.page = page;
     this.saved = saved;
     /** @type {Row} */
-    this.initial = { prices: saved.prices.text ? saved.prices.values : firstPrices, policy: saved.policy.values, window: saved.window };
+    this.initial = {
+      prices: saved.prices.text ? saved.prices.values : firstPrices,
+      policy: saved.policy.values,
+      window: saved.window,
+    };
     this.values = structuredClone(this.initial);
     this.order.category = saved.categories[0] ?? "";
   }
@@ -56,7 +61,10 @@ export class Draft extends EventTarget {
 
   /** Sets a value. An empty text or list removes the key. @param {Path} path @param {any} value */
   set(path, value) {
-    const [table, key] = [path.slice(0, -1).reduce((outer, inner) => (outer[inner] ??= {}), this.values), path[path.length - 1]];
+    const [table, key] = [
+      path.slice(0, -1).reduce((outer, inner) => (outer[inner] ??= {}), this.values),
+      path[path.length - 1],
+    ];
     if (value == null || value.length === 0) delete table[key];
     else table[key] = value;
   }
@@ -79,11 +87,13 @@ export class Draft extends EventTarget {
     /** @param {string} part */
     const isEdited = (part) => !isSame(this.values[part], this.initial[part]);
     /** @type {Row} */
-    const edits = isWhole || isEdited("window") ? { window: { base: this.saved.window, values: this.values.window } } : {};
+    const edits =
+      isWhole || isEdited("window") ? { window: { base: this.saved.window, values: this.values.window } } : {};
     for (const part of FILES) {
       const [base, text] = [this.saved[part].text, this.texts[part]];
       const hasValues = !this.typed.has(part);
-      if ((text ?? base) !== base || (hasValues && isEdited(part))) edits[part] = { base, text, values: hasValues ? this.values[part] : undefined };
+      if ((text ?? base) !== base || (hasValues && isEdited(part)))
+        edits[part] = { base, text, values: hasValues ? this.values[part] : undefined };
       else if (isWhole && (base || part === "policy")) edits[part] = { base };
     }
     return edits;
@@ -91,7 +101,9 @@ export class Draft extends EventTarget {
 
   /** Returns how many tickets of a type the example has. By default, it has some of the first three that anybody can buy. @param {Row} type */
   count(type) {
-    const open = this.types.filter((one) => this.get(["prices", "prices", this.order.category, one.id]) && !needsCode(one) && !one.members);
+    const open = this.types.filter(
+      (one) => this.get(["prices", "prices", this.order.category, one.id]) && !needsCode(one) && !one.members,
+    );
     const usual = Math.min([2, 1, 1][open.indexOf(type)] ?? 0, Number(type.most) || 2);
     return this.order.counts.get(type.id) ?? usual;
   }

@@ -45,7 +45,9 @@ function focus(control) {
 
 class Editor {
   tab = "prices";
-  links = Object.keys(TABS).map((tab) => h("a", { href: addressOf(tab), onclick: (/** @type {Event} */ event) => (event.preventDefault(), this.open(tab)) }));
+  links = Object.keys(TABS).map((tab) =>
+    h("a", { href: addressOf(tab), onclick: (/** @type {Event} */ event) => (event.preventDefault(), this.open(tab)) }),
+  );
   body = h("div", { class: "stack terms-form", oninput: () => this.draft.changed() });
   room = h("div");
   status = h("div", { class: "bar grow" });
@@ -56,9 +58,32 @@ class Editor {
     this.draft = draft;
     this.dates = dates;
     this.example = exampleCard(draft, () => this.showError());
-    this.forms = h("div", { class: "stack" }, h("div", { class: "split" }, this.body, this.example.element),
-      h("div", { class: "terms-save" }, this.status, this.total, bar(saveButtons(draft.page, dates, (...chosen) => this.save(...chosen), () => this.seriesOptions()))));
-    this.element = h("div", { class: "stack terms" }, h("nav", { class: "chips", "aria-label": t("terms.nav") }, this.links), this.forms, this.room);
+    this.forms = h(
+      "div",
+      { class: "stack" },
+      h("div", { class: "split" }, this.body, this.example.element),
+      h(
+        "div",
+        { class: "terms-save" },
+        this.status,
+        this.total,
+        bar(
+          saveButtons(
+            draft.page,
+            dates,
+            (...chosen) => this.save(...chosen),
+            () => this.seriesOptions(),
+          ),
+        ),
+      ),
+    );
+    this.element = h(
+      "div",
+      { class: "stack terms" },
+      h("nav", { class: "chips", "aria-label": t("terms.nav") }, this.links),
+      this.forms,
+      this.room,
+    );
     draft.addEventListener("edit", () => ((this.example.element.ariaBusy = "true"), this.showStatus()));
     draft.addEventListener("preview", () => ((this.example.element.ariaBusy = null), this.showPreview()));
     draft.addEventListener("redraw", (event) => this.redraw(/** @type {CustomEvent} */ (event).detail));
@@ -76,7 +101,9 @@ class Editor {
 
   /** A date without its time counts as empty, which would silently remove a deadline. */
   hasHalfDate() {
-    return [...this.body.querySelectorAll("input")].some((control) => control.validity.badInput && !control.reportValidity());
+    return [...this.body.querySelectorAll("input")].some(
+      (control) => control.validity.badInput && !control.reportValidity(),
+    );
   }
 
   /** @param {string} tab */
@@ -115,16 +142,27 @@ class Editor {
   }
 
   async showRoom() {
-    fill(this.room, await roomForm(this.draft.page, this.dates, () => (this.draft.isDirty ? this.showRoom() : this.draft.page.reload())));
+    fill(
+      this.room,
+      await roomForm(this.draft.page, this.dates, () =>
+        this.draft.isDirty ? this.showRoom() : this.draft.page.reload(),
+      ),
+    );
   }
 
   showPreview() {
     Object.keys(TABS).forEach((tab, at) => {
       const [link, hasErrors] = [this.links[at], this.errors.some((error) => this.tabOf(error) === tab)];
       link.ariaCurrent = tab === this.tab ? "page" : null;
-      refill(link, hasErrors, () => [t(`terms.tab.${tab}`), hasErrors && h("span", { class: "bad", role: "img", "aria-label": t("terms.error") }, icon("alert"))]);
+      refill(link, hasErrors, () => [
+        t(`terms.tab.${tab}`),
+        hasErrors && h("span", { class: "bad", role: "img", "aria-label": t("terms.error") }, icon("alert")),
+      ]);
     });
-    showErrors(this.body, this.errors.filter((error) => this.tabOf(error) === this.tab));
+    showErrors(
+      this.body,
+      this.errors.filter((error) => this.tabOf(error) === this.tab),
+    );
     this.example.show(this.tab);
     const examples = this.draft.preview?.examples;
     fill(this.total, examples?.quote && t("terms.example.total", { total: amount(examples.quote.total, examples) }));
@@ -133,25 +171,38 @@ class Editor {
 
   showStatus() {
     const { isDirty, page, saved } = this.draft;
-    const discard = async () => (await decide(t("unsaved"), null, [["yes", t("unsaved.discard"), "danger"]])) && page.reload();
+    const discard = async () =>
+      (await decide(t("unsaved"), null, [["yes", t("unsaved.discard"), "danger"]])) && page.reload();
     this.forms.classList.toggle("terms-dirty", isDirty);
-    refill(this.status, isDirty, () => (isDirty
-      ? [h("strong", {}, t("terms.unsaved")), button(t("terms.discard"), discard, "ghost small")]
-      : [h("span", { class: "quiet" }, t(saved.prices.text ? "terms.unchanged" : "prices.none")), page.event.phase === "announced" && link(t("terms.checklist"), `${page.href}/checklist`)]));
+    refill(this.status, isDirty, () =>
+      isDirty
+        ? [h("strong", {}, t("terms.unsaved")), button(t("terms.discard"), discard, "ghost small")]
+        : [
+            h("span", { class: "quiet" }, t(saved.prices.text ? "terms.unchanged" : "prices.none")),
+            page.event.phase === "announced" && link(t("terms.checklist"), `${page.href}/checklist`),
+          ],
+    );
   }
 
   async showError() {
     const [error] = this.errors;
     if (this.tabOf(error) !== this.tab) await this.open(this.tabOf(error));
     const control = elementOf(this.body, error.path)?.querySelector(CONTROLS);
-    if (control instanceof HTMLTextAreaElement && error.line) control.selectionStart = control.selectionEnd = control.value.split("\n", error.line).join("\n").length;
+    if (control instanceof HTMLTextAreaElement && error.line)
+      control.selectionStart = control.selectionEnd = control.value.split("\n", error.line).join("\n").length;
     focus(control);
     this.body.querySelector(".terms-error")?.scrollIntoView({ block: "center" });
   }
 
   seriesOptions() {
     return ["replace", "relative"].map((name) =>
-      h("div", {}, check(t(`terms.dates.${name}`), name, name === "replace" && !this.draft.isDirty), h("small", {}, t(`terms.dates.${name}.hint`))));
+      h(
+        "div",
+        {},
+        check(t(`terms.dates.${name}`), name, name === "replace" && !this.draft.isDirty),
+        h("small", {}, t(`terms.dates.${name}.hint`)),
+      ),
+    );
   }
 
   /** @param {Api["EventEntry"][]} dates @param {Record<string, string>} options @returns {Promise<unknown>} */
@@ -163,7 +214,9 @@ class Editor {
     if (!draft.isDirty && !options.replace) {
       // Without changes, the user can only mean to copy this performance's terms to the others.
       const meansCopy = dates.length > 1 && draft.saved.prices.text && !Object.keys(options).length;
-      return meansCopy ? chooseDates(draft.page, this.dates, (...chosen) => this.save(...chosen), this.seriesOptions()) : notify(t("terms.unchanged"));
+      return meansCopy
+        ? chooseDates(draft.page, this.dates, (...chosen) => this.save(...chosen), this.seriesOptions())
+        : notify(t("terms.unchanged"));
     }
     body.inert = true;
     await saveDraft(draft, dates, options).finally(() => (body.inert = false));

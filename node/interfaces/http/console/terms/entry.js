@@ -9,7 +9,10 @@ import { Fields, addButton, grid, group } from "./fields.js";
 
 const ENTRY = ["policy", "entry"];
 /** 1 January 2024 was a Monday. */
-const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day, at) => [day, new Date(2024, 0, at + 1).toLocaleDateString(language, { weekday: "short" })]);
+const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day, at) => [
+  day,
+  new Date(2024, 0, at + 1).toLocaleDateString(language, { weekday: "short" }),
+]);
 
 /** @param {Draft} draft @param {import("./draft.js").Row} rule @param {number} at */
 function entryRow(draft, rule, at) {
@@ -25,14 +28,27 @@ function entryRow(draft, rule, at) {
   const pinning = (key) => ({ set: (/** @type {string} */ value) => ((rule.times ??= times), fields.set(key, value)) });
   const row = fields.row(t("terms.entry", { number: at + 1 }), [
     grid(
-      fields.time("from", { label: t("terms.entry.from") }), fields.time("until", { label: t("terms.entry.until") }),
-      fields.count("times", { value: times === "any" ? "" : times, set: (count) => (rule.times = count || "any") })),
+      fields.time("from", { label: t("terms.entry.from") }),
+      fields.time("until", { label: t("terms.entry.until") }),
+      fields.count("times", { value: times === "any" ? "" : times, set: (count) => (rule.times = count || "any") }),
+    ),
     fields.check("in_and_out", { set: setReentry }),
-    fields.more(["from", "until", "times", "in_and_out"],
-      fields.types(), fields.sections(), fields.checks("weekdays", WEEKDAYS),
-      grid(fields.count("times_a_day", pinning("times_a_day")), fields.duration("pause", pinning("pause")), fields.words("doors", { hint: t("terms.doors.hint") }))),
+    fields.more(
+      ["from", "until", "times", "in_and_out"],
+      fields.types(),
+      fields.sections(),
+      fields.checks("weekdays", WEEKDAYS),
+      grid(
+        fields.count("times_a_day", pinning("times_a_day")),
+        fields.duration("pause", pinning("pause")),
+        fields.words("doors", { hint: t("terms.doors.hint") }),
+      ),
+    ),
   ]);
-  row.addEventListener("input", () => (rule.weekdays || rule.times_a_day) && (draft.values.policy.time_zone ??= draft.page.zone));
+  row.addEventListener(
+    "input",
+    () => (rule.weekdays || rule.times_a_day) && (draft.values.policy.time_zone ??= draft.page.zone),
+  );
   return row;
 }
 
@@ -40,7 +56,18 @@ function entryRow(draft, rule, at) {
 export function entryForm(draft) {
   const { event, zone } = draft.page;
   const rows = draft.rows(ENTRY).map((rule, at) => entryRow(draft, rule, at));
-  const add = addButton(draft, ENTRY, t("terms.entry.add"), () => (event.starts_at ? { from: clockAt(Date.parse(event.starts_at) - 3600000, zone) } : { times: "1" }));
-  return panel({ title: t("terms.key.entry"), icon: "scan", hint: [t("terms.entry.hint"), event.series_id ? ` ${t("terms.entry.series")}` : null] },
-    group(ENTRY, rows.length ? [rows, bar(add)] : empty("scan", t("terms.entry.none"), t("terms.entry.none.hint"), add)));
+  const add = addButton(draft, ENTRY, t("terms.entry.add"), () =>
+    event.starts_at ? { from: clockAt(Date.parse(event.starts_at) - 3600000, zone) } : { times: "1" },
+  );
+  return panel(
+    {
+      title: t("terms.key.entry"),
+      icon: "scan",
+      hint: [t("terms.entry.hint"), event.series_id ? ` ${t("terms.entry.series")}` : null],
+    },
+    group(
+      ENTRY,
+      rows.length ? [rows, bar(add)] : empty("scan", t("terms.entry.none"), t("terms.entry.none.hint"), add),
+    ),
+  );
 }

@@ -16,31 +16,51 @@ const TICKETS_MAX = 100;
 export const amount = (minor, { quote, decimals }) => money(minor, { currency: quote?.currency ?? "", decimals });
 
 /** @param {(Child[] | false)[]} steps Each has a time and what happens then. */
-export const timeline = (steps) => h("ol", { class: "timeline" }, steps.map((step) => step && h("li", {}, h("small", {}, step[0]), step.slice(1))));
+export const timeline = (steps) =>
+  h(
+    "ol",
+    { class: "timeline" },
+    steps.map((step) => step && h("li", {}, h("small", {}, step[0]), step.slice(1))),
+  );
 
 /** Adds up the amounts that have the same name. @param {[string, number][]} parts */
-const byName = (parts) => [...parts.reduce((sums, [name, minor]) => sums.set(name, (sums.get(name) ?? 0) + minor), new Map())];
+const byName = (parts) => [
+  ...parts.reduce((sums, [name, minor]) => sums.set(name, (sums.get(name) ?? 0) + minor), new Map()),
+];
 
 /** @param {Draft} draft @param {Examples} examples @param {boolean} explains Whether to say why a discount without a code is missing. */
 function bill(draft, examples, explains = false) {
   const { quote, refusal } = examples;
-  if (!quote) return refusal ? callout("warn", t("terms.example.refused", { why: detail(refusal) })) : quiet(t("terms.example.empty"));
+  if (!quote)
+    return refusal
+      ? callout("warn", t("terms.example.refused", { why: detail(refusal) }))
+      : quiet(t("terms.example.empty"));
   const { tickets, fees, tax, total } = quote;
   /** @param {string} kind */
-  const label = (kind) => `${tickets.filter((one) => one.kind === kind).length} × ${nameOf(draft.types.find(({ id }) => id === kind) ?? { id: kind })}`;
+  const label = (kind) =>
+    `${tickets.filter((one) => one.kind === kind).length} × ${nameOf(draft.types.find(({ id }) => id === kind) ?? { id: kind })}`;
   const isTaxAdded = draft.get(["prices", "tax", "included"]) === false;
   const skipped = quote.skipped.filter(({ rule: id }) => {
     const rule = draft.rows(["prices", "rule"]).find((one) => one.id === id) ?? {};
-    return needsCode(rule) ? rule.codes?.some((/** @type {string} */ code) => code.toLowerCase() === draft.order.code.trim().toLowerCase()) : explains;
+    return needsCode(rule)
+      ? rule.codes?.some((/** @type {string} */ code) => code.toLowerCase() === draft.order.code.trim().toLowerCase())
+      : explains;
   });
   return [
-    h("div", { class: "inset terms-bill" },
-      byName(tickets.map(({ kind, list }) => [kind, list])).map(([kind, sum]) => line(label(kind), amount(sum, examples))),
+    h(
+      "div",
+      { class: "inset terms-bill" },
+      byName(tickets.map(({ kind, list }) => [kind, list])).map(([kind, sum]) =>
+        line(label(kind), amount(sum, examples)),
+      ),
       byName(tickets.flatMap(({ off }) => off)).map(([name, sum]) => line(name, amount(-sum, examples), "good")),
-      byName([...tickets.flatMap((ticket) => ticket.fees), ...fees]).map(([name, sum]) => line(name, amount(sum, examples))),
+      byName([...tickets.flatMap((ticket) => ticket.fees), ...fees]).map(([name, sum]) =>
+        line(name, amount(sum, examples)),
+      ),
       isTaxAdded && line(t("terms.tax"), amount(tax, examples)),
       line(t("terms.example.pays"), amount(total, examples), "sum"),
-      !isTaxAdded && tax > 0 && line(t("price.tax"), amount(tax, examples), "quiet")),
+      !isTaxAdded && tax > 0 && line(t("price.tax"), amount(tax, examples), "quiet"),
+    ),
     skipped.map(({ rule, why }) => h("small", {}, t("terms.example.skipped", { rule, why: detail(why) }))),
   ];
 }
@@ -49,31 +69,53 @@ function bill(draft, examples, explains = false) {
 function refunds(draft, examples) {
   const paid = bill(draft, examples);
   if (!examples.quote) return paid;
-  const final = draft.types.find((type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id));
-  if (!examples.refunds.length) return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
+  const final = draft.types.find(
+    (type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id),
+  );
+  if (!examples.refunds.length)
+    return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
   const isRising = examples.refunds.some((tier, at, all) => at > 0 && tier.amount > all[at - 1].amount);
-  return [paid, isRising && callout("warn", t("terms.example.rising")), timeline([
-    ...examples.refunds.map(({ until, amount: minor }) => [
-      until ? t("terms.example.until", { time: time(until, draft.page.zone, "start") }) : t("terms.example.end"),
-      line([t("terms.example.gets"), until && Date.parse(until) < now() && [" ", badge(t("terms.example.passed"), "warn")]], h("strong", {}, amount(minor, examples))),
+  return [
+    paid,
+    isRising && callout("warn", t("terms.example.rising")),
+    timeline([
+      ...examples.refunds.map(({ until, amount: minor }) => [
+        until ? t("terms.example.until", { time: time(until, draft.page.zone, "start") }) : t("terms.example.end"),
+        line(
+          [
+            t("terms.example.gets"),
+            until && Date.parse(until) < now() && [" ", badge(t("terms.example.passed"), "warn")],
+          ],
+          h("strong", {}, amount(minor, examples)),
+        ),
+      ]),
+      [t("terms.example.later"), t("terms.example.nothing")],
     ]),
-    [t("terms.example.later"), t("terms.example.nothing")],
-  ])];
+  ];
 }
 
 /** @param {Draft} draft @param {Examples} examples */
 function scans(draft, { scans: all }) {
   const { zone } = draft.page;
   /** @param {Examples["scans"][number]} scan */
-  const verdict = ({ visit, at, door, result }) => line(
-    t(`terms.visit.${visit}`, { time: time(at, zone, "day") }),
-    badge([t(`terms.scan.${result}`), door && ` · ${door}`], result === "admitted" ? "good" : "bad"));
+  const verdict = ({ visit, at, door, result }) =>
+    line(
+      t(`terms.visit.${visit}`, { time: time(at, zone, "day") }),
+      badge([t(`terms.scan.${result}`), door && ` · ${door}`], result === "admitted" ? "good" : "bad"),
+    );
   /** @param {string} title @param {Examples["scans"]} some */
-  const box = (title, some) => some.length > 0 && h("div", { class: "inset terms-bill" }, h("h3", {}, title), some.map(verdict));
+  const box = (title, some) =>
+    some.length > 0 && h("div", { class: "inset terms-bill" }, h("h3", {}, title), some.map(verdict));
   const type = nameOf(draft.types.find((one) => draft.count(one)) ?? draft.types[0]);
   return [
-    box(t("terms.example.scans", { type }), all.filter(({ visit }) => visit === "arrives")),
-    box(t("terms.example.entered"), all.filter(({ visit }) => visit !== "arrives")),
+    box(
+      t("terms.example.scans", { type }),
+      all.filter(({ visit }) => visit === "arrives"),
+    ),
+    box(
+      t("terms.example.entered"),
+      all.filter(({ visit }) => visit !== "arrives"),
+    ),
     all[0].result === "no_rule" && callout("warn", t("terms.scan.no_rule.hint")),
   ];
 }
@@ -85,10 +127,15 @@ function salesWindow({ page: { event, zone } }, { sale_opens_at: opens, sale_clo
   return [
     timeline([
       isWaiting && [t("terms.example.now"), t("terms.example.waiting")],
-      [opens ? time(opens, zone, "start") : t(isWaiting ? "terms.example.manual" : "terms.example.opened"), h("strong", {}, t("terms.example.selling"))],
+      [
+        opens ? time(opens, zone, "start") : t(isWaiting ? "terms.example.manual" : "terms.example.opened"),
+        h("strong", {}, t("terms.example.selling")),
+      ],
       [closes ? time(closes, zone, "start") : t("terms.example.unending"), t("terms.example.closed")],
     ]),
-    hasClosed ? callout("warn", t("terms.example.closes")) : hasOpened && event.phase === "announced" && callout("warn", t("terms.example.opens")),
+    hasClosed
+      ? callout("warn", t("terms.example.closes"))
+      : hasOpened && event.phase === "announced" && callout("warn", t("terms.example.opens")),
     isWaiting && event.phase === "open" && callout("warn", t("terms.example.stops")),
   ];
 }
@@ -100,34 +147,92 @@ const VIEWS = { refunds, entry: scans, window: salesWindow };
 function orderFields(draft) {
   const { order, saved } = draft;
   /** @param {string} label @param {HTMLInputElement | HTMLSelectElement} control @param {(value: string) => unknown} set */
-  const bound = (label, control, set) => (control.addEventListener("input", () => (set(control.value), draft.changed())), field(label, control));
-  const band = select({}, saved.categories.map((name) => [name, name]));
-  const [code, counts] = [h("input", { autocomplete: "off", spellcheck: "false" }), h("div", { class: "terms-counts" })];
-  const element = h("details", {}, h("summary", {}, t("terms.example.change")), h("div", { class: "stack" },
-    bound(t("terms.band"), band, (value) => (order.category = value)), counts,
-    bound(t("terms.example.code"), code, (value) => (order.code = value)),
-    bound(t("terms.example.where"), select({}, [["", t("terms.shop")], ["counter", t("terms.counter")]]), (value) => (order.counter = Boolean(value))),
-    bound(t("terms.example.when"), h("input", { type: "datetime-local" }), (value) => (order.at = value))));
+  const bound = (label, control, set) => (
+    control.addEventListener("input", () => (set(control.value), draft.changed())),
+    field(label, control)
+  );
+  const band = select(
+    {},
+    saved.categories.map((name) => [name, name]),
+  );
+  const [code, counts] = [
+    h("input", { autocomplete: "off", spellcheck: "false" }),
+    h("div", { class: "terms-counts" }),
+  ];
+  const element = h(
+    "details",
+    {},
+    h("summary", {}, t("terms.example.change")),
+    h(
+      "div",
+      { class: "stack" },
+      bound(t("terms.band"), band, (value) => (order.category = value)),
+      counts,
+      bound(t("terms.example.code"), code, (value) => (order.code = value)),
+      bound(
+        t("terms.example.where"),
+        select({}, [
+          ["", t("terms.shop")],
+          ["counter", t("terms.counter")],
+        ]),
+        (value) => (order.counter = Boolean(value)),
+      ),
+      bound(t("terms.example.when"), h("input", { type: "datetime-local" }), (value) => (order.at = value)),
+    ),
+  );
   draft.addEventListener("preview", () => {
     [band.value, code.value] = [order.category, order.code];
     if (counts.contains(document.activeElement)) return;
-    fill(counts, draft.types.map((type) => bound(nameOf(type) || type.id, h("input", { type: "number", min: 0, max: TICKETS_MAX, value: draft.count(type) }),
-      (value) => order.counts.set(type.id, Math.max(0, Math.min(TICKETS_MAX, Math.floor(Number(value))))))));
+    fill(
+      counts,
+      draft.types.map((type) =>
+        bound(
+          nameOf(type) || type.id,
+          h("input", { type: "number", min: 0, max: TICKETS_MAX, value: draft.count(type) }),
+          (value) => order.counts.set(type.id, Math.max(0, Math.min(TICKETS_MAX, Math.floor(Number(value))))),
+        ),
+      ),
+    );
   });
   return element;
 }
 
 /** Returns the card, and the function that fills it for a tab. @param {Draft} draft @param {() => unknown} showError */
 export function exampleCard(draft, showError) {
-  const [result, about, fields] = [h("div", { class: "stack terms-result", "aria-live": "polite" }), h("span"), orderFields(draft)];
-  const element = h("div", { class: "sticky terms-example" }, panel({ title: t("terms.example"), icon: "eye", hint: about }, result, fields));
+  const [result, about, fields] = [
+    h("div", { class: "stack terms-result", "aria-live": "polite" }),
+    h("span"),
+    orderFields(draft),
+  ];
+  const element = h(
+    "div",
+    { class: "sticky terms-example" },
+    panel({ title: t("terms.example"), icon: "eye", hint: about }, result, fields),
+  );
   /** @param {string} tab */
   function show(tab) {
     const [{ category, code, counter }, examples] = [draft.order, draft.preview?.examples];
     fields.hidden = tab === "window";
-    fill(about, fields.hidden ? t("terms.example.buyers") : [category, t(counter ? "terms.counter" : "terms.shop"), code].filter(Boolean).join(" · "));
-    if (draft.failure) fill(result, callout("bad", h("p", {}, t("terms.example.failed")), button(t("problem.again"), () => draft.refresh(), "small")));
-    else if (!examples) fill(result, callout("warn", h("p", {}, t("terms.example.invalid")), button(t("terms.example.fix"), showError, "small")));
+    fill(
+      about,
+      fields.hidden
+        ? t("terms.example.buyers")
+        : [category, t(counter ? "terms.counter" : "terms.shop"), code].filter(Boolean).join(" · "),
+    );
+    if (draft.failure)
+      fill(
+        result,
+        callout(
+          "bad",
+          h("p", {}, t("terms.example.failed")),
+          button(t("problem.again"), () => draft.refresh(), "small"),
+        ),
+      );
+    else if (!examples)
+      fill(
+        result,
+        callout("warn", h("p", {}, t("terms.example.invalid")), button(t("terms.example.fix"), showError, "small")),
+      );
     else fill(result, VIEWS[tab]?.(draft, examples) ?? bill(draft, examples, ["codes", "files"].includes(tab)));
   }
   return { element, show };

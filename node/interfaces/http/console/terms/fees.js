@@ -19,10 +19,20 @@ function taxFields(draft) {
     const { tax } = draft.values.prices;
     draft.set(fields.path, Object.keys(tax).length ? { rate: "0", ...tax } : null);
   }
-  const ways = [["true", t("terms.tax.included")], ["false", t("terms.tax.added")]];
-  return group(fields.path, grid(
-    fields.percent("rate", { placeholder: "0", set: (rate) => set("rate", rate) }),
-    fields.select("included", ways, { value: String(fields.get("included") ?? true), set: (way) => set("included", way === "true" ? null : false) })));
+  const ways = [
+    ["true", t("terms.tax.included")],
+    ["false", t("terms.tax.added")],
+  ];
+  return group(
+    fields.path,
+    grid(
+      fields.percent("rate", { placeholder: "0", set: (rate) => set("rate", rate) }),
+      fields.select("included", ways, {
+        value: String(fields.get("included") ?? true),
+        set: (way) => set("included", way === "true" ? null : false),
+      }),
+    ),
+  );
 }
 
 /** @param {Draft} draft @param {import("./draft.js").Row} fee @param {number} at */
@@ -39,25 +49,49 @@ function feeRow(draft, fee, at) {
     if (kind === "share") delete fee.on_free_tickets;
     draft.redraw();
   }
-  const ways = ["fixed.ticket", "fixed.order", "share.ticket", "share.order"].map((way) => [way, t(`terms.fee.${way}`)]);
+  const ways = ["fixed.ticket", "fixed.order", "share.ticket", "share.order"].map((way) => [
+    way,
+    t(`terms.fee.${way}`),
+  ]);
   return fields.row(t("terms.fee", { number: at + 1 }), [
     grid(
       fields.text("name"),
       fields.select("per", ways, { value: `${isShare ? "share" : "fixed"}.${fee.per ?? "ticket"}`, set: charge }),
-      isShare ? fields.percent("amount", { value: bare(fee.amount), set: (share) => (fee.amount = `${bare(share)}%`) }) : fields.amount("amount")),
-    fields.more(["name", "per", "amount"],
-      grid(fields.percent("tax", { hint: t("terms.fee.tax.hint") })), fields.channels(), fields.types(),
-      !isShare && fields.check("on_free_tickets"), fields.check("by_post")),
+      isShare
+        ? fields.percent("amount", { value: bare(fee.amount), set: (share) => (fee.amount = `${bare(share)}%`) })
+        : fields.amount("amount"),
+    ),
+    fields.more(
+      ["name", "per", "amount"],
+      grid(fields.percent("tax", { hint: t("terms.fee.tax.hint") })),
+      fields.channels(),
+      fields.types(),
+      !isShare && fields.check("on_free_tickets"),
+      fields.check("by_post"),
+    ),
   ]);
 }
 
 /** @param {Draft} draft */
 export function feesForm(draft) {
   const fees = draft.rows(FEES);
-  const add = addButton(draft, FEES, t("terms.fee.add"), () => ({ name: unique(t("terms.fee.new"), fees.map(({ name }) => name)), amount: "1" }));
+  const add = addButton(draft, FEES, t("terms.fee.add"), () => ({
+    name: unique(
+      t("terms.fee.new"),
+      fees.map(({ name }) => name),
+    ),
+    amount: "1",
+  }));
   return [
     panel({ title: t("terms.tax"), icon: "percent", hint: t("terms.tax.hint") }, taxFields(draft)),
-    panel({ title: t("terms.fees"), icon: "receipt", hint: t("terms.fees.hint") },
-      group(FEES, fees.length ? [fees.map((fee, at) => feeRow(draft, fee, at)), bar(add)] : empty("receipt", t("terms.fees.none"), null, add))),
+    panel(
+      { title: t("terms.fees"), icon: "receipt", hint: t("terms.fees.hint") },
+      group(
+        FEES,
+        fees.length
+          ? [fees.map((fee, at) => feeRow(draft, fee, at)), bar(add)]
+          : empty("receipt", t("terms.fees.none"), null, add),
+      ),
+    ),
   ];
 }

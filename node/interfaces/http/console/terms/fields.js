@@ -29,7 +29,8 @@ export const pathKey = (path) => JSON.stringify(path.map(String));
 
 /** Finds the element of a setting, or else that of the nearest group around it. @param {Element} root @param {Path} path @returns {HTMLElement | null} */
 export const elementOf = (root, path) =>
-  root.querySelector(`[data-path="${CSS.escape(pathKey(path))}"]`) ?? (path.length ? elementOf(root, path.slice(0, -1)) : null);
+  root.querySelector(`[data-path="${CSS.escape(pathKey(path))}"]`) ??
+  (path.length ? elementOf(root, path.slice(0, -1)) : null);
 
 /** Marks the place for errors about a whole table or list. @param {Path} path @param {Child[]} children */
 export const group = (path, ...children) => h("div", { class: "stack", "data-path": pathKey(path) }, children);
@@ -64,7 +65,10 @@ export class Fields {
   }
 
   /** @param {string} key @param {Options} options */
-  #bind(key, { label = t(`terms.key.${key}`), value = this.get(key), set = (entered) => this.set(key, entered), ...rest }) {
+  #bind(
+    key,
+    { label = t(`terms.key.${key}`), value = this.get(key), set = (entered) => this.set(key, entered), ...rest },
+  ) {
     return { label, value, set, ...rest, place: { "data-path": pathKey([...this.path, key]) } };
   }
 
@@ -73,7 +77,13 @@ export class Fields {
     const { label, hint, place } = this.#bind(key, options);
     control.id = `terms-${++lastId}`;
     if (hint) control.setAttribute("aria-describedby", `${control.id}-hint`);
-    return h("div", { class: "field", ...place }, h("label", { for: control.id }, label), shown, hint && h("small", { id: `${control.id}-hint` }, hint));
+    return h(
+      "div",
+      { class: "field", ...place },
+      h("label", { for: control.id }, label),
+      shown,
+      hint && h("small", { id: `${control.id}-hint` }, hint),
+    );
   }
 
   /** @param {string} key @param {Options} options @param {import("../dom.js").Attributes} attributes `data-kind` chooses the error's text. @param {Child} [unit] */
@@ -108,7 +118,13 @@ export class Fields {
   words(key, options = {}) {
     const { value, set } = this.#bind(key, options);
     /** @param {string} text */
-    const split = (text) => set(text.split(/[,;，；、]/).map((word) => word.trim()).filter(Boolean));
+    const split = (text) =>
+      set(
+        text
+          .split(/[,;，；、]/)
+          .map((word) => word.trim())
+          .filter(Boolean),
+      );
     return this.text(key, { ...options, value: value?.join(", ") ?? "", set: split }, { spellcheck: "false" });
   }
 
@@ -117,7 +133,10 @@ export class Fields {
     const { label, value = "", set } = this.#bind(key, options);
     const [, count, written] = /^(.*?)\s*([a-z]*)$/.exec(value.toLowerCase()) ?? [];
     const chosen = UNITS.find((unit) => unit[0] === written[0]) ?? "minutes";
-    const units = UNITS.filter((unit) => unit !== "seconds" || unit === chosen).map((unit) => [unit, t(`terms.unit.${unit}`)]);
+    const units = UNITS.filter((unit) => unit !== "seconds" || unit === chosen).map((unit) => [
+      unit,
+      t(`terms.unit.${unit}`),
+    ]);
     const control = h("input", { value: count, inputmode: "numeric", autocomplete: "off", "data-kind": "duration" });
     const unit = select({ "aria-label": t("terms.unit", { label }) }, units, chosen);
     const oninput = () => set(control.value.trim() && `${control.value.normalize("NFKC").trim()} ${unit.value}`);
@@ -127,7 +146,11 @@ export class Fields {
   /** A value that is not among the choices is offered as it is. @param {string} key @param {string[][]} choices @param {Options} options */
   select(key, choices, options = {}) {
     const { value = choices[0][0], set } = this.#bind(key, options);
-    const control = select({}, choices.some(([known]) => known === value) ? choices : [...choices, [value, value]], value);
+    const control = select(
+      {},
+      choices.some(([known]) => known === value) ? choices : [...choices, [value, value]],
+      value,
+    );
     control.addEventListener("input", () => set(control.value));
     return this.#labelled(key, options, control);
   }
@@ -147,21 +170,41 @@ export class Fields {
     const all = [...choices, ...others.map((one) => [one, one])];
     const boxes = all.map(([one]) => h("input", { type: "checkbox", value: one, checked: value.includes(one) }));
     const oninput = () => set(boxes.filter((box) => box.checked).map((box) => box.value));
-    return h("fieldset", { ...place, oninput }, h("legend", {}, label),
-      h("div", { class: "terms-checks" }, boxes.map((box, at) => h("label", { class: "check" }, box, all[at][1]))));
+    return h(
+      "fieldset",
+      { ...place, oninput },
+      h("legend", {}, label),
+      h(
+        "div",
+        { class: "terms-checks" },
+        boxes.map((box, at) => h("label", { class: "check" }, box, all[at][1])),
+      ),
+    );
   }
 
   types(key = "types") {
-    return this.checks(key, this.draft.types.map((type) => [type.id, nameOf(type)]));
+    return this.checks(
+      key,
+      this.draft.types.map((type) => [type.id, nameOf(type)]),
+    );
   }
 
   sections() {
     const { sections } = this.draft.saved;
-    return (sections.length > 1 || this.get("sections")) && this.checks("sections", sections.map((name) => [name, name]));
+    return (
+      (sections.length > 1 || this.get("sections")) &&
+      this.checks(
+        "sections",
+        sections.map((name) => [name, name]),
+      )
+    );
   }
 
   channels() {
-    return this.checks("channels", [[String(this.draft.saved.shop_channel), t("terms.shop")], ["0", t("terms.counter")]]);
+    return this.checks("channels", [
+      [String(this.draft.saved.shop_channel), t("terms.shop")],
+      ["0", t("terms.counter")],
+    ]);
   }
 
   /** Folds the rarer settings away. The summary counts those in use, and a note names those that only the file shows.
@@ -171,7 +214,12 @@ export class Fields {
     const inUse = Object.keys(row).filter((key) => !above.includes(key));
     const hidden = inUse.filter((key) => !elementOf(body, [...this.path, key]));
     if (hidden.length) body.append(h("small", {}, t("terms.hidden", { keys: hidden.join(", ") })));
-    const fold = h("details", { open: expanded.has(row) }, h("summary", {}, t(inUse.length ? "terms.more.used" : "terms.more", { count: inUse.length })), body);
+    const fold = h(
+      "details",
+      { open: expanded.has(row) },
+      h("summary", {}, t(inUse.length ? "terms.more.used" : "terms.more", { count: inUse.length })),
+      body,
+    );
     fold.addEventListener("toggle", () => (fold.open ? expanded.add(row) : expanded.delete(row)));
     return fold;
   }
@@ -181,30 +229,46 @@ export class Fields {
   row(name, content, removed = () => {}) {
     const [list, row] = [this.path.slice(0, -1), this.draft.get(this.path)];
     const remove = () => {
-      this.draft.set(list, this.draft.rows(list).filter((other) => other !== row));
+      this.draft.set(
+        list,
+        this.draft.rows(list).filter((other) => other !== row),
+      );
       removed?.();
       this.draft.redraw(list);
     };
-    return h("div", { class: "terms-row", role: "group", "aria-label": name }, group(this.path, content), removed && iconButton("trash", t("terms.remove", { name }), remove));
+    return h(
+      "div",
+      { class: "terms-row", role: "group", "aria-label": name },
+      group(this.path, content),
+      removed && iconButton("trash", t("terms.remove", { name }), remove),
+    );
   }
 }
 
 /** A button that appends a row to a list. @param {Draft} draft @param {Path} list @param {string} label @param {() => Row} make */
 export const addButton = (draft, list, label, make) =>
-  button([icon("plus"), label], () => {
-    const rows = [...draft.rows(list), make()];
-    draft.set(list, rows);
-    draft.redraw([...list, rows.length - 1]);
-  }, "small");
+  button(
+    [icon("plus"), label],
+    () => {
+      const rows = [...draft.rows(list), make()];
+      draft.set(list, rows);
+      draft.redraw([...list, rows.length - 1]);
+    },
+    "small",
+  );
 
 /** Words an error for a form. The node's sentences are written for a file. @param {Api["TermsError"]} error @param {string} [kind] */
 export function errorText({ message, path }, kind) {
   if (/ is missing$|^must be a non-empty/.test(message)) return t("terms.error.missing");
-  if (["types", "never", "of"].includes(path.at(-2) ?? "") && message.startsWith("unknown")) return t("terms.error.type");
+  if (["types", "never", "of"].includes(path.at(-2) ?? "") && message.startsWith("unknown"))
+    return t("terms.error.type");
   if (message.startsWith("`until` must be after")) return t("terms.error.period");
   if (message.startsWith("`before` counts back")) return t("terms.error.start");
   if (kind && message.startsWith('"')) return t(`terms.error.${kind}`);
-  const text = detail(message).replace(/\b(pay_within|remind_before|keep_seats|grace|bank_name)\b/g, (key) => `“${t(`terms.key.${key}`)}”`);
+  const text = detail(message).replace(
+    /\b(pay_within|remind_before|keep_seats|grace|bank_name)\b/g,
+    (key) => `“${t(`terms.key.${key}`)}”`,
+  );
   return text[0].toUpperCase() + text.slice(1);
 }
 
@@ -214,9 +278,13 @@ export function showErrors(root, errors) {
   for (const old of root.querySelectorAll("[aria-invalid]")) old.ariaInvalid = null;
   for (const error of errors) {
     const place = elementOf(root, error.path) ?? root;
-    const control = /** @type {HTMLElement | null} */ (place.matches(".field") ? place.querySelector("input, select, textarea") : null);
+    const control = /** @type {HTMLElement | null} */ (
+      place.matches(".field") ? place.querySelector("input, select, textarea") : null
+    );
     const isInFile = control instanceof HTMLTextAreaElement && error.line;
-    const text = isInFile ? t("terms.error.line", { line: String(error.line), message: detail(error.message) }) : errorText(error, control?.dataset.kind);
+    const text = isInFile
+      ? t("terms.error.line", { line: String(error.line), message: detail(error.message) })
+      : errorText(error, control?.dataset.kind);
     const note = h("p", { class: "terms-error", id: `terms-${++lastId}`, role: "alert" }, text);
     place.append(note);
     place.closest("details")?.setAttribute("open", "");

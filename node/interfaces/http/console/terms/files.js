@@ -12,9 +12,18 @@ import { pathKey } from "./fields.js";
 async function chooseVersion({ path }, load) {
   /** @type {Api["Prices"]} */
   const { version: latest } = await get(`${path}/prices`);
-  const versions = Array.from({ length: latest }, (_, at) => [latest - at, t("prices.version", { number: latest - at })]);
-  ask(t("terms.file.version"), [quiet(t("terms.file.version.hint")), field(t("prices.versions"), select({ name: "version" }, versions, latest - 1))],
-    async ({ version }) => load((await get(`${path}/prices?version=${version}`)).file));
+  const versions = Array.from({ length: latest }, (_, at) => [
+    latest - at,
+    t("prices.version", { number: latest - at }),
+  ]);
+  ask(
+    t("terms.file.version"),
+    [
+      quiet(t("terms.file.version.hint")),
+      field(t("prices.versions"), select({ name: "version" }, versions, latest - 1)),
+    ],
+    async ({ version }) => load((await get(`${path}/prices?version=${version}`)).file),
+  );
 }
 
 /** @param {import("./draft.js").Draft} draft @param {"prices" | "policy"} part */
@@ -34,11 +43,17 @@ function filePanel(draft, part) {
     file.value = "";
   });
   const actions = [
-    part === "prices" && draft.saved.prices.text && action(t("terms.file.version"), () => chooseVersion(draft.page, load), "small"),
+    part === "prices" &&
+      draft.saved.prices.text &&
+      action(t("terms.file.version"), () => chooseVersion(draft.page, load), "small"),
     button(t("prices.import"), () => file.click(), "small"),
     button(t("terms.file.download"), () => saveFile(`${part}.toml`, new Blob([editor.value])), "small"),
   ];
-  return panel({ title, icon: "code", actions }, file, h("div", { class: "field", "data-path": pathKey([part]) }, editor));
+  return panel(
+    { title, icon: "code", actions },
+    file,
+    h("div", { class: "field", "data-path": pathKey([part]) }, editor),
+  );
 }
 
 /** @param {import("./draft.js").Draft} draft */

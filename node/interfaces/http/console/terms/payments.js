@@ -11,19 +11,35 @@ export function paymentsForm(draft) {
   const hint = (/** @type {string} */ key) => ({ hint: t(`payments.hint.${key}`) });
   /** A table that a checkbox adds or removes. @param {string} key @param {object} usual @param {(fields: Fields) => Child} content */
   function optional(key, usual, content) {
-    const set = (/** @type {boolean} */ isOn) => (policy.set(key, isOn ? structuredClone(draft.initial.policy[key] ?? usual) : null), draft.redraw());
-    return group(["policy", key],
-      policy.check(key, { label: t(`payments.offer.${key}`), value: Boolean(policy.get(key)), set }), policy.get(key) && content(new Fields(draft, ["policy", key])));
+    const set = (/** @type {boolean} */ isOn) => (
+      policy.set(key, isOn ? structuredClone(draft.initial.policy[key] ?? usual) : null),
+      draft.redraw()
+    );
+    return group(
+      ["policy", key],
+      policy.check(key, { label: t(`payments.offer.${key}`), value: Boolean(policy.get(key)), set }),
+      policy.get(key) && content(new Fields(draft, ["policy", key])),
+    );
   }
   const accounts = draft.page.may("money:read") && link(t("page.payment-accounts"), "#/payment-accounts", "button");
-  return h("div", { class: "stack" },
-    panel({ title: t("payments.online"), icon: "card", actions: accounts },
+  return h(
+    "div",
+    { class: "stack" },
+    panel(
+      { title: t("payments.online"), icon: "card", actions: accounts },
       policy.text("statement_descriptor", hint("statement_descriptor"), { maxlength: 22 }),
-      optional("slow_payments", { keep_seats: "14 days" }, (fields) => fields.duration("keep_seats", hint("keep_seats")))),
-    panel({ title: t("terms.key.bank_transfer"), icon: "money", ...hint("bank_transfer") },
+      optional("slow_payments", { keep_seats: "14 days" }, (fields) =>
+        fields.duration("keep_seats", hint("keep_seats")),
+      ),
+    ),
+    panel(
+      { title: t("terms.key.bank_transfer"), icon: "money", ...hint("bank_transfer") },
       optional("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "3 days" }, (fields) => [
-        fields.text("account_holder", hint("account_holder")), fields.text("iban", {}, { spellcheck: "false" }),
+        fields.text("account_holder", hint("account_holder")),
+        fields.text("iban", {}, { spellcheck: "false" }),
         grid(fields.text("bic"), fields.text("bank_name")),
         grid(["pay_within", "remind_before", "grace"].map((key) => fields.duration(key, hint(key)))),
-      ])));
+      ]),
+    ),
+  );
 }

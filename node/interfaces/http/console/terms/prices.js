@@ -20,9 +20,27 @@ const PRESETS = [
 ];
 /** A first guess by time zone. */
 const CURRENCIES = Object.entries({
-  GBP: /London/, CHF: /Zurich/, SEK: /Stockholm/, NOK: /Oslo/, DKK: /Copenhagen/, PLN: /Warsaw/, CZK: /Prague/, CNY: /Shanghai|Urumqi/,
-  HKD: /Hong_Kong/, TWD: /Taipei/, SGD: /Singapore/, JPY: /Tokyo/, INR: /Kolkata|Calcutta/, AUD: /Australia/, NZD: /Auckland/,
-  CAD: /Toronto|Vancouver|Edmonton|Winnipeg|Halifax/, MXN: /Mexico/, BRL: /Sao_Paulo/, KRW: /Seoul/, ZAR: /Johannesburg/, USD: /America/,
+  GBP: /London/,
+  CHF: /Zurich/,
+  SEK: /Stockholm/,
+  NOK: /Oslo/,
+  DKK: /Copenhagen/,
+  PLN: /Warsaw/,
+  CZK: /Prague/,
+  CNY: /Shanghai|Urumqi/,
+  HKD: /Hong_Kong/,
+  TWD: /Taipei/,
+  SGD: /Singapore/,
+  JPY: /Tokyo/,
+  INR: /Kolkata|Calcutta/,
+  AUD: /Australia/,
+  NZD: /Auckland/,
+  CAD: /Toronto|Vancouver|Edmonton|Winnipeg|Halifax/,
+  MXN: /Mexico/,
+  BRL: /Sao_Paulo/,
+  KRW: /Seoul/,
+  ZAR: /Johannesburg/,
+  USD: /America/,
 });
 /** An ID has at most 47 bytes, including the number that may make it unique. */
 const ID_BYTES = 43;
@@ -38,13 +56,15 @@ export const firstPrices = ({ zone, params }, categories) => ({
 function replaceType(draft, old, id) {
   const rules = draft.rows(["prices", "rule"]);
   const bundles = id ? rules.map((rule) => rule.of ?? {}) : [];
-  for (const byType of [...Object.values(draft.values.prices.prices), ...bundles].filter((one) => Object.hasOwn(one, old))) {
+  for (const byType of [...Object.values(draft.values.prices.prices), ...bundles].filter((one) =>
+    Object.hasOwn(one, old),
+  )) {
     const value = byType[old];
     delete byType[old];
     if (id) byType[id] = value;
   }
   /** @param {string[]} ids */
-  const replaced = (ids) => ids.flatMap((one) => (one === old ? id ?? [] : one));
+  const replaced = (ids) => ids.flatMap((one) => (one === old ? (id ?? []) : one));
   for (const row of [...rules, ...draft.rows(["prices", "fee"]), ...draft.rows(["policy", "entry"])]) {
     // Without its last type, the row would apply to all. It keeps that one, and the user gets an error to resolve.
     if (row.types && replaced(row.types).length) row.types = replaced(row.types);
@@ -59,7 +79,8 @@ function typeRow(draft, type, at, renamed) {
   /** @type {string[]} */
   const savedIds = draft.saved.prices.text ? draft.initial.prices.type.map((/** @type {Row} */ one) => one.id) : [];
   // A preset's translation would not fit another name. Translations that somebody wrote are kept, and shown.
-  const tags = typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
+  const tags =
+    typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
   const tag = nameOf({ name: Object.fromEntries(tags.map((one) => [one, one])) });
   /** Orders refer to the ID, so it follows the name only until the type is saved. @param {string} name */
   function rename(name) {
@@ -68,22 +89,38 @@ function typeRow(draft, type, at, renamed) {
     if (!isSaved && name) {
       const lower = name.toLowerCase().replaceAll(":", " ");
       const short = lower.slice(0, new TextEncoder().encodeInto(lower, new Uint8Array(ID_BYTES)).read).trim();
-      const id = unique(short || type.id, [...savedIds, ...draft.types.filter((other) => other !== type).map((other) => other.id)]);
+      const id = unique(short || type.id, [
+        ...savedIds,
+        ...draft.types.filter((other) => other !== type).map((other) => other.id),
+      ]);
       replaceType(draft, type.id, id);
       type.id = id;
     }
     renamed();
   }
-  const row = fields.row(t("terms.type", { number: at + 1 }), [
-    fields.text("name", { value: nameOf(type), set: rename }),
-    fields.more(["id", "name"],
-      grid(
-        tags.filter((other) => other !== tag).map((other) => new Fields(draft, [...fields.path, "name"]).text(other, { label: `${t("terms.key.name")} (${other})` })),
-        fields.count("most"), fields.percent("tax", { placeholder: draft.get(["prices", "tax", "rate"]) ?? "0" }),
-        fields.time("from", { label: t("terms.type.from") }), fields.time("until", { label: t("terms.type.until") })),
-      fields.words("codes", { label: t("terms.type.codes"), hint: t("terms.type.codes.hint") }),
-      fields.channels()),
-  ], draft.types.length > 1 ? () => replaceType(draft, type.id, null) : null);
+  const row = fields.row(
+    t("terms.type", { number: at + 1 }),
+    [
+      fields.text("name", { value: nameOf(type), set: rename }),
+      fields.more(
+        ["id", "name"],
+        grid(
+          tags
+            .filter((other) => other !== tag)
+            .map((other) =>
+              new Fields(draft, [...fields.path, "name"]).text(other, { label: `${t("terms.key.name")} (${other})` }),
+            ),
+          fields.count("most"),
+          fields.percent("tax", { placeholder: draft.get(["prices", "tax", "rate"]) ?? "0" }),
+          fields.time("from", { label: t("terms.type.from") }),
+          fields.time("until", { label: t("terms.type.until") }),
+        ),
+        fields.words("codes", { label: t("terms.type.codes"), hint: t("terms.type.codes.hint") }),
+        fields.channels(),
+      ),
+    ],
+    draft.types.length > 1 ? () => replaceType(draft, type.id, null) : null,
+  );
   row.classList.add("terms-type");
   return row;
 }
@@ -98,7 +135,11 @@ function priceTable(draft) {
     const cells = draft.types.map((type) => {
       /** @param {string} price */
       const set = (price) => (fields.set(type.id, price), (draft.order.category = category), mark());
-      return fields.text(type.id, { label: `${category}, ${nameOf(type)}`, placeholder: "–", set }, { inputmode: "decimal", "data-kind": "amount" });
+      return fields.text(
+        type.id,
+        { label: `${category}, ${nameOf(type)}`, placeholder: "–", set },
+        { inputmode: "decimal", "data-kind": "amount" },
+      );
     });
     return [h("span", {}, h("strong", {}, category), " ", unsold), ...cells];
   });
@@ -114,11 +155,25 @@ export function pricesForm(draft) {
   const presets = PRESETS.filter(({ id }) => unique(id, ids()) === id);
   const other = () => ({ id: unique(t("terms.type.new").toLowerCase(), ids()), name: t("terms.type.new") });
   return [
-    panel({ title: t("terms.key.type"), icon: "ticket", hint: t("terms.types.hint") },
-      group(TYPES,
-        h("div", {}, draft.types.map((type, at) => typeRow(draft, type, at, () => fill(prices, priceTable(draft))))),
-        bar(presets.map((preset) => addButton(draft, TYPES, nameOf(preset), () => structuredClone(preset))), addButton(draft, TYPES, t("terms.type.add"), other)))),
-    panel({ title: t("terms.tab.prices"), icon: "money", hint: t("terms.prices.hint") },
-      grid(new Fields(draft, ["prices"]).select("currency", currencies)), group(["prices", "prices"], prices)),
+    panel(
+      { title: t("terms.key.type"), icon: "ticket", hint: t("terms.types.hint") },
+      group(
+        TYPES,
+        h(
+          "div",
+          {},
+          draft.types.map((type, at) => typeRow(draft, type, at, () => fill(prices, priceTable(draft)))),
+        ),
+        bar(
+          presets.map((preset) => addButton(draft, TYPES, nameOf(preset), () => structuredClone(preset))),
+          addButton(draft, TYPES, t("terms.type.add"), other),
+        ),
+      ),
+    ),
+    panel(
+      { title: t("terms.tab.prices"), icon: "money", hint: t("terms.prices.hint") },
+      grid(new Fields(draft, ["prices"]).select("currency", currencies)),
+      group(["prices", "prices"], prices),
+    ),
   ];
 }

@@ -13,8 +13,17 @@ const TIERS = [...RETURNS, "refund_tiers"];
 /** Suggests a tier with a later deadline than the last one, and half its refund. @param {import("./draft.js").Row} last */
 function nextTier({ before = "", percent = "100" }) {
   const count = parseInt(before) || 0;
-  const hours = /\d\s*w/i.test(before) ? count * 168 : /\d\s*d/i.test(before) ? count * 24 : /\d\s*h/i.test(before) ? count : 0;
-  return { before: `${[48, 24, 2].find((one) => one < hours) ?? 0} hours`, percent: String(Math.floor(parseFloat(percent) / 2) || 0) };
+  const hours = /\d\s*w/i.test(before)
+    ? count * 168
+    : /\d\s*d/i.test(before)
+      ? count * 24
+      : /\d\s*h/i.test(before)
+        ? count
+        : 0;
+  return {
+    before: `${[48, 24, 2].find((one) => one < hours) ?? 0} hours`,
+    percent: String(Math.floor(parseFloat(percent) / 2) || 0),
+  };
 }
 
 /** A table with only exceptions keeps the full refund, whereas an empty one allows none. @param {import("./draft.js").Row} [returns] */
@@ -38,28 +47,70 @@ function setMode(draft, mode) {
 
 /** @param {Fields} fields @param {string} [label] That of the percentage. */
 const tierFields = (fields, label) =>
-  h("div", { class: "terms-tier" }, fields.duration("before"), fields.percent("percent", { label, placeholder: "100" }), fields.amount("fee", { placeholder: "0" }));
+  h(
+    "div",
+    { class: "terms-tier" },
+    fields.duration("before"),
+    fields.percent("percent", { label, placeholder: "100" }),
+    fields.amount("fee", { placeholder: "0" }),
+  );
 
 /** @param {Draft} draft */
 export function refundsForm(draft) {
   const [fields, tiers] = [new Fields(draft, RETURNS), draft.rows(TIERS)];
   let mode = modeOf(draft.get(RETURNS));
-  const modes = choices(t("terms.refunds.mode"), "mode", ["always", "tiers", "none"].map((value) => ({ value, label: t(`terms.refunds.${value}`), hint: t(`terms.refunds.${value}.hint`) })), mode);
-  modes.addEventListener("input", ({ target }) => ((mode = /** @type {HTMLInputElement} */ (target).value), draft.redraw()));
+  const modes = choices(
+    t("terms.refunds.mode"),
+    "mode",
+    ["always", "tiers", "none"].map((value) => ({
+      value,
+      label: t(`terms.refunds.${value}`),
+      hint: t(`terms.refunds.${value}.hint`),
+    })),
+    mode,
+  );
+  modes.addEventListener(
+    "input",
+    ({ target }) => ((mode = /** @type {HTMLInputElement} */ (target).value), draft.redraw()),
+  );
   const rows = tiers.map((_, at) => {
     const tier = new Fields(draft, [...TIERS, at]);
     return tier.row(t("terms.tier", { number: at + 1 }), tierFields(tier), tiers.length > 1 ? undefined : null);
   });
   /** @param {boolean} isAllowed */
-  const allowExchanges = (isAllowed) => (fields.set("exchange", isAllowed ? { before: "24 hours" } : null), draft.redraw());
+  const allowExchanges = (isAllowed) => (
+    fields.set("exchange", isAllowed ? { before: "24 hours" } : null),
+    draft.redraw()
+  );
   const transfers = ["gift", "none", "face value", "free"].map((way) => [way, t(`terms.transfer.${way}`)]);
-  return h("div", { class: "stack", oninput: () => setMode(draft, mode) },
-    panel({ title: t("terms.tab.refunds"), icon: "undo", hint: t("terms.refunds.hint") },
-      group(RETURNS, modes, mode === "tiers" && group(TIERS, rows, bar(addButton(draft, TIERS, t("terms.tier.add"), () => nextTier(tiers[tiers.length - 1]))))),
+  return h(
+    "div",
+    { class: "stack", oninput: () => setMode(draft, mode) },
+    panel(
+      { title: t("terms.tab.refunds"), icon: "undo", hint: t("terms.refunds.hint") },
+      group(
+        RETURNS,
+        modes,
+        mode === "tiers" &&
+          group(
+            TIERS,
+            rows,
+            bar(addButton(draft, TIERS, t("terms.tier.add"), () => nextTier(tiers[tiers.length - 1]))),
+          ),
+      ),
       mode !== "none" && fields.check("booking_fees_too", {}, mode === "always"),
-      fields.types("never")),
-    panel({ title: t("terms.exchanges"), icon: "repeat", hint: mode === "always" && t("terms.exchanges.always") },
+      fields.types("never"),
+    ),
+    panel(
+      { title: t("terms.exchanges"), icon: "repeat", hint: mode === "always" && t("terms.exchanges.always") },
       mode !== "always" && fields.check("exchange", { value: Boolean(fields.get("exchange")), set: allowExchanges }),
-      fields.get("exchange") && h("div", { role: "group", "aria-label": t("terms.exchanges") }, tierFields(new Fields(draft, [...RETURNS, "exchange"]), t("terms.exchange.percent"))),
-      new Fields(draft, ["policy"]).select("transfer", transfers)));
+      fields.get("exchange") &&
+        h(
+          "div",
+          { role: "group", "aria-label": t("terms.exchanges") },
+          tierFields(new Fields(draft, [...RETURNS, "exchange"]), t("terms.exchange.percent")),
+        ),
+      new Fields(draft, ["policy"]).select("transfer", transfers),
+    ),
+  );
 }

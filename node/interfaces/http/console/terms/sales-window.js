@@ -12,12 +12,31 @@ export function windowForm(draft) {
   /** @param {string} label @param {string} key @param {string} value */
   const preset = (label, key, value) => button(label, () => (fields.set(key, value), draft.redraw()), "small");
   /** @param {string} label @param {number} minutes */
-  const beforeStart = (label, minutes) => event.starts_at && preset(label, "sale_closes_at", clockAt(Date.parse(event.starts_at) - minutes * 60000, zone));
-  return panel({ title: t("terms.tab.window"), icon: "clock", hint: t("terms.window.hint", { zone }) },
-    group(["window"],
-      grid(fields.time("sale_opens_at", { hint: t("terms.window.opens.hint") }), fields.time("sale_closes_at", { hint: t("terms.window.closes.hint") })),
-      bar(preset(t("terms.window.manual"), "sale_opens_at", ""), beforeStart(t("terms.window.hour"), 60), beforeStart(t("terms.window.start"), 0), preset(t("terms.window.end"), "sale_closes_at", ""))),
+  const beforeStart = (label, minutes) =>
+    event.starts_at && preset(label, "sale_closes_at", clockAt(Date.parse(event.starts_at) - minutes * 60000, zone));
+  return panel(
+    { title: t("terms.tab.window"), icon: "clock", hint: t("terms.window.hint", { zone }) },
+    group(
+      ["window"],
+      grid(
+        fields.time("sale_opens_at", { hint: t("terms.window.opens.hint") }),
+        fields.time("sale_closes_at", { hint: t("terms.window.closes.hint") }),
+      ),
+      bar(
+        preset(t("terms.window.manual"), "sale_opens_at", ""),
+        beforeStart(t("terms.window.hour"), 60),
+        beforeStart(t("terms.window.start"), 0),
+        preset(t("terms.window.end"), "sale_closes_at", ""),
+      ),
+    ),
     event.series_id ? callout("", t("terms.window.series")) : null,
     event.has_waiting_room && callout("info", t("terms.window.room")),
-    (listing?.draft || !draft.saved.prices.text) && callout("warn", t(draft.saved.prices.text ? "terms.window.draft" : "terms.window.unpriced"), " ", link(t("terms.checklist"), `${href}/checklist`)));
+    (listing?.draft || !draft.saved.prices.text) &&
+      callout(
+        "warn",
+        t(draft.saved.prices.text ? "terms.window.draft" : "terms.window.unpriced"),
+        " ",
+        link(t("terms.checklist"), `${href}/checklist`),
+      ),
+  );
 }

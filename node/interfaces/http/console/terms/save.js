@@ -14,8 +14,13 @@ export function valueText(value) {
   if (value == null || value === "") return t("terms.value.none");
   if (typeof value === "boolean") return t(`terms.value.${value}`);
   if (Array.isArray(value)) return value.map(valueText).join("; ") || t("terms.value.none");
-  if (typeof value === "object") return Object.entries(value).map(([key, inner]) => `${word("terms.key", key)}: ${valueText(inner)}`).join(", ");
-  return /^\d{4}-\d\d-\d\dT[\d:]+$/.test(String(value)) && Date.parse(`${value}Z`) ? time(`${value}Z`, "UTC", "start") : String(value);
+  if (typeof value === "object")
+    return Object.entries(value)
+      .map(([key, inner]) => `${word("terms.key", key)}: ${valueText(inner)}`)
+      .join(", ");
+  return /^\d{4}-\d\d-\d\dT[\d:]+$/.test(String(value)) && Date.parse(`${value}Z`)
+    ? time(`${value}Z`, "UTC", "start")
+    : String(value);
 }
 
 /** @param {Draft} draft @param {string[]} path */
@@ -37,19 +42,24 @@ export async function saveDraft(draft, dates, { replace, relative }) {
   }
   /** @type {Set<string>} */
   const warnings = new Set();
-  const isSaved = await saveDates(page, dates, async (path, date) => {
-    /** @type {Api["TermsCheck"]} */
-    const { errors, conflicts, cancelled } = await send("POST", `${path}/terms/check`, body(date));
-    return {
-      cancelled,
-      errors: errors.map((error) => errorText(error)),
-      conflicts: conflicts.map((one) => [settingName(draft, one.path), valueText(one.saved), valueText(one.edited)]),
-    };
-  }, async (path, date, onConflict) => {
-    /** @type {Api["TermsSaved"]} */
-    const saved = await send("PATCH", `${path}/terms`, body(date, onConflict));
-    for (const warning of saved.warnings) warnings.add(warning.replace(/^(price list|policy), line \d+: /, ""));
-  });
+  const isSaved = await saveDates(
+    page,
+    dates,
+    async (path, date) => {
+      /** @type {Api["TermsCheck"]} */
+      const { errors, conflicts, cancelled } = await send("POST", `${path}/terms/check`, body(date));
+      return {
+        cancelled,
+        errors: errors.map((error) => errorText(error)),
+        conflicts: conflicts.map((one) => [settingName(draft, one.path), valueText(one.saved), valueText(one.edited)]),
+      };
+    },
+    async (path, date, onConflict) => {
+      /** @type {Api["TermsSaved"]} */
+      const saved = await send("PATCH", `${path}/terms`, body(date, onConflict));
+      for (const warning of saved.warnings) warnings.add(warning.replace(/^(price list|policy), line \d+: /, ""));
+    },
+  );
   if (!isSaved || page.signal.aborted) return;
   showWarnings(/** @type {Api["Applied"]} */ ({ warnings: [...warnings] }));
   await page.reload();

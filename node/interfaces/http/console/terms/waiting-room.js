@@ -13,7 +13,12 @@ import { valueText } from "./save.js";
 /** @typedef {Record<string, string>} Settings The form's texts. */
 
 /** The settings that can change after the room is enabled, with the keys of their labels. */
-const CHANGEABLE = Object.entries({ lobby: "queue.lobby", opens: "queue.opens", pace: "queue.pace.most", high_demand: "queue.high" });
+const CHANGEABLE = Object.entries({
+  lobby: "queue.lobby",
+  opens: "queue.opens",
+  pace: "queue.pace.most",
+  high_demand: "queue.high",
+});
 const LOBBY_MS = 1800000;
 
 /** @param {string} path @param {string} zone */
@@ -24,8 +29,12 @@ async function read(path, zone) {
   const queue = event.has_waiting_room ? await get(`${path}/queue`) : null;
   /** @type {Settings | null} */
   const settings = queue && {
-    lobby: clockAt(queue.lobby_at, zone), opens: clockAt(queue.opens_at, zone), pace: String(queue.per_minute ?? ""),
-    high_demand: queue.high_demand ? "on" : "", minutes: String(queue.pass_life_s / 60), tickets: String(queue.pass_tickets),
+    lobby: clockAt(queue.lobby_at, zone),
+    opens: clockAt(queue.opens_at, zone),
+    pace: String(queue.per_minute ?? ""),
+    high_demand: queue.high_demand ? "on" : "",
+    minutes: String(queue.pass_life_s / 60),
+    tickets: String(queue.pass_tickets),
   };
   return { event, queue, settings };
 }
@@ -35,7 +44,13 @@ async function write(path, zone, { queue, settings }, given) {
   const times = { lobby_at: momentOf(given.lobby, zone), opens_at: momentOf(given.opens, zone) };
   const [per_minute, high_demand] = [Number(given.pace) || null, Boolean(given.high_demand)];
   if (!queue || !settings) {
-    return send("POST", `${path}/queue`, { ...times, per_minute, high_demand, pass_life_s: Math.round(Number(given.minutes) * 60), pass_tickets: Number(given.tickets) });
+    return send("POST", `${path}/queue`, {
+      ...times,
+      per_minute,
+      high_demand,
+      pass_life_s: Math.round(Number(given.minutes) * 60),
+      pass_tickets: Number(given.tickets),
+    });
   }
   const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
   const calls = [
@@ -43,7 +58,8 @@ async function write(path, zone, { queue, settings }, given) {
     { keys: ["pace"], tail: "", body: { paused, closed, at_the_desk, hold_ms, per_minute } },
     { keys: ["high_demand"], tail: "/options", body: { high_demand } },
   ].filter(({ keys }) => keys.some((key) => given[key] !== settings[key]));
-  for (const [at, { tail, body }] of calls.entries()) await send("PUT", `${path}/queue${tail}`, body).catch(at ? partly : null);
+  for (const [at, { tail, body }] of calls.entries())
+    await send("PUT", `${path}/queue${tail}`, body).catch(at ? partly : null);
 }
 
 /** @param {Page} page @param {Api["EventEntry"][]} dates @param {Settings | null} base @param {Settings} given */
@@ -51,21 +67,31 @@ function save(page, dates, base, given) {
   const edited = CHANGEABLE.filter(([key]) => given[key] !== base?.[key]);
   /** @param {Settings | null} saved */
   const conflicts = (saved) => edited.filter(([key]) => saved && ![base?.[key], given[key]].includes(saved[key]));
-  return saveDates(page, dates, async (path) => {
-    const { event, settings } = await read(path, page.zone);
-    const isAfterStart = event.starts_at && given.opens !== settings?.opens && given.opens > clockAt(event.starts_at, page.zone);
-    return {
-      cancelled: event.cancelled,
-      errors: !settings && event.phase !== "announced" ? [t("queue.late")] : isAfterStart ? [t("terms.room.late")] : [],
-      conflicts: conflicts(settings).map(([key, label]) => [t(label), ...[settings?.[key], given[key]].map((value) => valueText(value === "on" || value))]),
-    };
-  }, async (path, _, onConflict) => {
-    const room = await read(path, page.zone);
-    const kept = onConflict === "overwrite" ? [] : conflicts(room.settings);
-    if (kept.length && onConflict === "refuse") throw new Error(t("terms.conflict.again"));
-    const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, given[key]]);
-    return write(path, page.zone, room, { ...given, ...room.settings, ...Object.fromEntries(changes) });
-  });
+  return saveDates(
+    page,
+    dates,
+    async (path) => {
+      const { event, settings } = await read(path, page.zone);
+      const isAfterStart =
+        event.starts_at && given.opens !== settings?.opens && given.opens > clockAt(event.starts_at, page.zone);
+      return {
+        cancelled: event.cancelled,
+        errors:
+          !settings && event.phase !== "announced" ? [t("queue.late")] : isAfterStart ? [t("terms.room.late")] : [],
+        conflicts: conflicts(settings).map(([key, label]) => [
+          t(label),
+          ...[settings?.[key], given[key]].map((value) => valueText(value === "on" || value)),
+        ]),
+      };
+    },
+    async (path, _, onConflict) => {
+      const room = await read(path, page.zone);
+      const kept = onConflict === "overwrite" ? [] : conflicts(room.settings);
+      if (kept.length && onConflict === "refuse") throw new Error(t("terms.conflict.again"));
+      const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, given[key]]);
+      return write(path, page.zone, room, { ...given, ...room.settings, ...Object.fromEntries(changes) });
+    },
+  );
 }
 
 /** @param {Page} page @param {Settings} given @param {number} position */
@@ -74,8 +100,17 @@ const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_d
     [valueText(lobby), t(high_demand ? "terms.room.joins.named" : "terms.room.joins")],
     [valueText(opens), t("terms.room.draw", { position })],
     [
-      Number(pace) > 0 ? t("terms.room.wait", { time: duration((60 * position) / Number(pace)) }) : t("terms.room.soon"),
-      h("strong", {}, t("terms.room.buys", { minutes: Number(minutes), tickets: Math.min(Number(tickets), high_demand ? 4 : Infinity, event.rules.buyer_limit || Infinity) })),
+      Number(pace) > 0
+        ? t("terms.room.wait", { time: duration((60 * position) / Number(pace)) })
+        : t("terms.room.soon"),
+      h(
+        "strong",
+        {},
+        t("terms.room.buys", {
+          minutes: Number(minutes),
+          tickets: Math.min(Number(tickets), high_demand ? 4 : Infinity, event.rules.buyer_limit || Infinity),
+        }),
+      ),
     ],
   ]),
   2 * position > event.seats.free && callout("", t("terms.room.short", { seats: event.seats.free })),
@@ -86,38 +121,104 @@ const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_d
 export async function roomForm(page, dates, saved) {
   const { zone } = page;
   const { event, queue, settings } = await read(page.path, zone);
-  if (!queue && event.phase !== "announced") return h("div", { class: "card" }, empty("users", t("queue.none"), t("queue.late")));
+  if (!queue && event.phase !== "announced")
+    return h("div", { class: "card" }, empty("users", t("queue.none"), t("queue.late")));
   const opensMs = Date.parse(event.sale_opens_at ?? "") || (Math.ceil(now() / LOBBY_MS) + 2) * LOBBY_MS;
   /** @type {Settings} */
-  const first = settings ?? { lobby: clockAt(opensMs - LOBBY_MS, zone), opens: clockAt(opensMs, zone), pace: "", high_demand: "", minutes: "10", tickets: "8" };
+  const first = settings ?? {
+    lobby: clockAt(opensMs - LOBBY_MS, zone),
+    opens: clockAt(opensMs, zone),
+    pace: "",
+    high_demand: "",
+    minutes: "10",
+    tickets: "8",
+  };
   /** @param {string} name */
-  const when = (name) => input(t(`queue.${name}`), name, { type: "datetime-local", required: true, value: first[name], readonly: queue && queue.phase !== "gathering" }, zone);
+  const when = (name) =>
+    input(
+      t(`queue.${name}`),
+      name,
+      { type: "datetime-local", required: true, value: first[name], readonly: queue && queue.phase !== "gathering" },
+      zone,
+    );
   /** @param {string} name */
-  const fixed = (name) => input(t(`terms.room.${name}`), name, { type: "number", min: 1, max: 1000, required: true, value: first[name], readonly: Boolean(queue) }, t("terms.room.fixed"));
-  const form = h("form", { class: "stack", onsubmit: (/** @type {Event} */ submitted) => submitted.preventDefault() },
-    grid(when("lobby"), when("opens"), fixed("minutes"), fixed("tickets"), input(t("queue.pace.most"), "pace", { type: "number", min: 1, value: first.pace }, t("queue.pace.hint"))),
-    h("div", {}, check(t("queue.high"), "high_demand", Boolean(first.high_demand)), h("small", {}, t("queue.high.hint"))));
+  const fixed = (name) =>
+    input(
+      t(`terms.room.${name}`),
+      name,
+      { type: "number", min: 1, max: 1000, required: true, value: first[name], readonly: Boolean(queue) },
+      t("terms.room.fixed"),
+    );
+  const form = h(
+    "form",
+    { class: "stack", onsubmit: (/** @type {Event} */ submitted) => submitted.preventDefault() },
+    grid(
+      when("lobby"),
+      when("opens"),
+      fixed("minutes"),
+      fixed("tickets"),
+      input(t("queue.pace.most"), "pace", { type: "number", min: 1, value: first.pace }, t("queue.pace.hint")),
+    ),
+    h(
+      "div",
+      {},
+      check(t("queue.high"), "high_demand", Boolean(first.high_demand)),
+      h("small", {}, t("queue.high.hint")),
+    ),
+  );
   /** @returns {Settings} */
   const given = () => ({ high_demand: "", ...values(form) });
-  const [result, position] = [h("div", { class: "stack", "aria-live": "polite" }), input(t("terms.room.position"), "position", { type: "number", min: 1, value: 200 })];
+  const [result, position] = [
+    h("div", { class: "stack", "aria-live": "polite" }),
+    input(t("terms.room.position"), "position", { type: "number", min: 1, value: 200 }),
+  ];
   function show() {
     const { lobby, opens } = given();
     const isPast = opens !== settings?.opens && opens <= clockAt(now(), zone);
     const fault = isPast ? t("terms.room.past") : lobby > opens ? t("terms.room.order") : "";
     form.opens.setCustomValidity(fault);
-    fill(result, fault ? callout("warn", fault) : journey(page, given(), Math.max(1, Number(position.querySelector("input")?.value))));
+    fill(
+      result,
+      fault
+        ? callout("warn", fault)
+        : journey(page, given(), Math.max(1, Number(position.querySelector("input")?.value))),
+    );
   }
   let isSaved = false;
   page.guard(() => !isSaved && Object.entries(given()).some(([key, value]) => value !== first[key]));
-  const buttons = saveButtons(page, dates, async (chosen) => {
-    if (!form.reportValidity()) return;
-    const mayEnable = !queue || chosen.some(({ event_id }) => event_id !== event.event_id);
-    if (mayEnable && !(await decide(t("queue.arm"), quiet(t("terms.room.confirm", { count: chosen.length })), [["yes", t("queue.arm"), "primary"]]))) return;
-    isSaved = await save(page, chosen, settings, given());
-    if (isSaved && !page.signal.aborted) await saved();
-  }, undefined, t(queue ? "save" : "queue.arm"));
+  const buttons = saveButtons(
+    page,
+    dates,
+    async (chosen) => {
+      if (!form.reportValidity()) return;
+      const mayEnable = !queue || chosen.some(({ event_id }) => event_id !== event.event_id);
+      if (
+        mayEnable &&
+        !(await decide(t("queue.arm"), quiet(t("terms.room.confirm", { count: chosen.length })), [
+          ["yes", t("queue.arm"), "primary"],
+        ]))
+      )
+        return;
+      isSaved = await save(page, chosen, settings, given());
+      if (isSaved && !page.signal.aborted) await saved();
+    },
+    undefined,
+    t(queue ? "save" : "queue.arm"),
+  );
   show();
-  return h("div", { class: "split terms-room", oninput: show },
-    panel({ title: t(queue ? "terms.room.on" : "terms.room.off"), icon: "users", hint: t("queue.what") }, !queue && callout("info", t("terms.room.optional")), form, bar(buttons)),
-    h("div", { class: "sticky terms-example" }, panel({ title: t("terms.example"), icon: "eye", hint: t("terms.example.buyers") }, result, position)));
+  return h(
+    "div",
+    { class: "split terms-room", oninput: show },
+    panel(
+      { title: t(queue ? "terms.room.on" : "terms.room.off"), icon: "users", hint: t("queue.what") },
+      !queue && callout("info", t("terms.room.optional")),
+      form,
+      bar(buttons),
+    ),
+    h(
+      "div",
+      { class: "sticky terms-example" },
+      panel({ title: t("terms.example"), icon: "eye", hint: t("terms.example.buyers") }, result, position),
+    ),
+  );
 }

@@ -21,14 +21,15 @@ function amountOf(typed, { decimals }) {
 }
 
 /** @param {number} difference @param {Currency} of */
-export const differenceBadge = (difference, of) => (difference === 0
-  ? badge(t("till.balanced"), "good")
-  : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), of) }), "bad"));
+export const differenceBadge = (difference, of) =>
+  difference === 0
+    ? badge(t("till.balanced"), "good")
+    : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), of) }), "bad");
 
 /** Returns the currency and mode of the page's event, or else of all events with prices.
  * @param {Page} page @returns {Promise<(Currency & {test_mode: boolean})[]>} */
 async function kindsOfMoney(page) {
-  if (page.event) return [{ ...await get(`${page.path}/tariff`), test_mode: page.event.test_mode }];
+  if (page.event) return [{ ...(await get(`${page.path}/tariff`)), test_mode: page.event.test_mode }];
   /** @type {Api["CataloguePage"]} */
   const { events } = await get("/v1/catalogue");
   return events.flatMap(({ prices, test_mode }) => (prices ? [{ ...prices, test_mode }] : []));
@@ -36,27 +37,61 @@ async function kindsOfMoney(page) {
 
 /** @param {Page} page @param {() => unknown} done */
 export async function openTill(page, done) {
-  const kinds = (await kindsOfMoney(page)).filter(({ currency }) => currency).sort((a, b) => Number(a.test_mode) - Number(b.test_mode));
+  const kinds = (await kindsOfMoney(page))
+    .filter(({ currency }) => currency)
+    .sort((a, b) => Number(a.test_mode) - Number(b.test_mode));
   if (kinds.length === 0) throw new Error(t("till.noPrices"));
   const codes = [...new Set(kinds.map(({ currency }) => currency))].map((code) => [code, code]);
-  ask(t("till.open"), [
-    h("div", { class: "pair" }, input(t("till.float"), "float", AMOUNT, t("till.float.hint")), field(t("column.currency"), select({ name: "currency" }, codes))),
-    input(t("till.name"), "name", { maxlength: 200 }, t("till.name.hint")),
-    kinds.some(({ test_mode }) => test_mode) && check(t("till.practice"), "test_mode", kinds[0].test_mode),
-  ], async ({ float, currency, name, test_mode }, key) => {
-    const of = kinds.find((kind) => kind.currency === currency) ?? kinds[0];
-    await send("POST", "/v1/tills", { name, currency, float: amountOf(float, of), test_mode: Boolean(test_mode) }, key);
-    done();
-  });
+  ask(
+    t("till.open"),
+    [
+      h(
+        "div",
+        { class: "pair" },
+        input(t("till.float"), "float", AMOUNT, t("till.float.hint")),
+        field(t("column.currency"), select({ name: "currency" }, codes)),
+      ),
+      input(t("till.name"), "name", { maxlength: 200 }, t("till.name.hint")),
+      kinds.some(({ test_mode }) => test_mode) && check(t("till.practice"), "test_mode", kinds[0].test_mode),
+    ],
+    async ({ float, currency, name, test_mode }, key) => {
+      const of = kinds.find((kind) => kind.currency === currency) ?? kinds[0];
+      await send(
+        "POST",
+        "/v1/tills",
+        { name, currency, float: amountOf(float, of), test_mode: Boolean(test_mode) },
+        key,
+      );
+      done();
+    },
+  );
 }
 
 /** @param {Page} page @param {Api["TillSession"]} session */
-export const moveCash = (page, session) => ask(t("till.move"), [
-  segmented(t("till.move.direction"), "sign", [[-1, t("till.move.out")], [1, t("till.move.in")]], -1),
-  input(t("debts.amount"), "amount", AMOUNT),
-  input(t("till.note"), "note", { required: true, maxlength: 200 }, t("till.note.hint")),
-], ({ sign, amount, note }, key) =>
-  send("POST", `/v1/tills/${session.till_id}/movements`, { amount: Number(sign) * amountOf(amount, session), note }, key).then(page.reload));
+export const moveCash = (page, session) =>
+  ask(
+    t("till.move"),
+    [
+      segmented(
+        t("till.move.direction"),
+        "sign",
+        [
+          [-1, t("till.move.out")],
+          [1, t("till.move.in")],
+        ],
+        -1,
+      ),
+      input(t("debts.amount"), "amount", AMOUNT),
+      input(t("till.note"), "note", { required: true, maxlength: 200 }, t("till.note.hint")),
+    ],
+    ({ sign, amount, note }, key) =>
+      send(
+        "POST",
+        `/v1/tills/${session.till_id}/movements`,
+        { amount: Number(sign) * amountOf(amount, session), note },
+        key,
+      ).then(page.reload),
+  );
 
 /** @param {Page} page @param {Api["TillSession"]} session */
 export async function closeTill(page, session) {
@@ -68,28 +103,46 @@ export async function closeTill(page, session) {
   /** @returns {void} */
   function compare() {
     const counted = minorUnits(count.value, session.decimals);
-    fill(comparison, line(t("till.expected"), money(expected, session)),
-      line(t("till.difference"), Number.isNaN(counted) ? "–" : differenceBadge(counted - expected, session)));
+    fill(
+      comparison,
+      line(t("till.expected"), money(expected, session)),
+      line(t("till.difference"), Number.isNaN(counted) ? "–" : differenceBadge(counted - expected, session)),
+    );
   }
   async function refresh() {
     /** @type {Api["TillReport"]} */
     const report = await get(path);
     expected = report.expected;
     warning.hidden = report.unavailable.length === 0;
-    fill(warning, !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete", false)]);
+    fill(
+      warning,
+      !warning.hidden && [incomplete(report.unavailable), check(t("till.close.incomplete"), "allow_incomplete", false)],
+    );
     compare();
   }
   await refresh();
-  ask(t("till.close"), [
-    field(t("till.counted"), count, t("till.counted.hint")), comparison, warning,
-    input(t("till.note"), "note", { maxlength: 200 }, t("till.note.hint")), quiet(t("till.close.hint")),
-  ], async ({ counted, note, allow_incomplete }, key) => {
-    const closing = { counted: amountOf(counted, session), expected, note, allow_incomplete: Boolean(allow_incomplete) };
-    await send("POST", `${path}/close`, closing, key).catch(async (error) => {
-      if (error.status === 409) await refresh();
-      throw error;
-    });
-    history.replaceState(null, "", href);
-    await page.reload();
-  });
+  ask(
+    t("till.close"),
+    [
+      field(t("till.counted"), count, t("till.counted.hint")),
+      comparison,
+      warning,
+      input(t("till.note"), "note", { maxlength: 200 }, t("till.note.hint")),
+      quiet(t("till.close.hint")),
+    ],
+    async ({ counted, note, allow_incomplete }, key) => {
+      const closing = {
+        counted: amountOf(counted, session),
+        expected,
+        note,
+        allow_incomplete: Boolean(allow_incomplete),
+      };
+      await send("POST", `${path}/close`, closing, key).catch(async (error) => {
+        if (error.status === 409) await refresh();
+        throw error;
+      });
+      history.replaceState(null, "", href);
+      await page.reload();
+    },
+  );
 }

@@ -10,7 +10,8 @@ import { METHODS } from "./widgets.js";
 const PAYMENTS_SHOWN = 500;
 
 /** @template T @param {T[]} items @param {(item: T) => string} keyOf */
-const groups = (items, keyOf) => [...new Set(items.map(keyOf))].sort().map((key) => items.filter((item) => keyOf(item) === key));
+const groups = (items, keyOf) =>
+  [...new Set(items.map(keyOf))].sort().map((key) => items.filter((item) => keyOf(item) === key));
 
 /** @param {Api["TakingsTotal"][]} totals @param {"count" | "taken" | "paid_out"} name */
 const sum = (totals, name) => totals.reduce((all, total) => all + total[name], 0);
@@ -19,44 +20,90 @@ const sum = (totals, name) => totals.reduce((all, total) => all + total[name], 0
 const net = (totals) => sum(totals, "taken") - sum(totals, "paid_out");
 
 /** @param {Api["TakingsTotal"][]} totals */
-const byClerk = (totals) => groups(totals, ({ key_id, method, in_session }) => `${key_id} ${METHODS.indexOf(method)} ${in_session}`);
+const byClerk = (totals) =>
+  groups(totals, ({ key_id, method, in_session }) => `${key_id} ${METHODS.indexOf(method)} ${in_session}`);
 
 /** @param {Api["TakingsTotal"][]} totals @param {Api["EventTakings"]} of */
-const methodLines = (totals, of) => groups(totals, ({ method }) => String(METHODS.indexOf(method)))
-  .map((same) => line(t("till.net.of", { method: t(`till.method.${same[0].method}`) }), money(net(same), of)));
+const methodLines = (totals, of) =>
+  groups(totals, ({ method }) => String(METHODS.indexOf(method))).map((same) =>
+    line(t("till.net.of", { method: t(`till.method.${same[0].method}`) }), money(net(same), of)),
+  );
 
 /** @param {Api["TillEvent"]} event */
 export const eventName = ({ name, starts_at_local }) => dated(name, starts_at_local);
 
 /** Warns that a report lacks some events. @param {Api["TillEvent"][]} unavailable */
-export const incomplete = (unavailable) => unavailable.length > 0 &&
-  callout("warn", t("till.unavailable", { count: unavailable.length, names: unavailable.slice(0, 3).map(eventName).join("; ") }));
+export const incomplete = (unavailable) =>
+  unavailable.length > 0 &&
+  callout(
+    "warn",
+    t("till.unavailable", { count: unavailable.length, names: unavailable.slice(0, 3).map(eventName).join("; ") }),
+  );
 
 /** Returns the takings for a narrow printout. @param {Api["EventTakings"][]} events All in one currency. */
 export function takingsLines(events) {
   const totals = events.flatMap((event) => event.totals);
-  return [byClerk(totals).map((same) => line(`${same[0].clerk} · ${t(`till.method.${same[0].method}`)}`, money(net(same), events[0]))), methodLines(totals, events[0])];
+  return [
+    byClerk(totals).map((same) =>
+      line(`${same[0].clerk} · ${t(`till.method.${same[0].method}`)}`, money(net(same), events[0])),
+    ),
+    methodLines(totals, events[0]),
+  ];
 }
 
 /** @param {Api["EventTakings"][]} events @param {number} all The number of payments. */
 function payments(events, all) {
-  const latest = events.flatMap((of) => of.payments.map((payment) => ({ ...payment, of })))
-    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, PAYMENTS_SHOWN);
-  const rows = latest.map((it) => [time(it.at, ownZone, "day"), link(`#${it.number}`, `#/events/${it.of.event.event_id}/orders/${it.order_id}`),
-    eventName(it.of.event), t(`till.purpose.${it.purpose}`), it.clerk, t(`till.method.${it.method}`), money(it.amount, it.of)]);
-  return h("details", {}, h("summary", {}, t("till.payments.all")),
-    table(t("till.payments.all"), [t("till.time"), t("till.order"), t("column.event"), t("till.purpose"), t("till.clerk"), t("till.method"), `#${t("debts.amount")}`], rows),
-    all > rows.length && quiet(t("till.payments.latest", { count: rows.length })));
+  const latest = events
+    .flatMap((of) => of.payments.map((payment) => ({ ...payment, of })))
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
+    .slice(0, PAYMENTS_SHOWN);
+  const rows = latest.map((it) => [
+    time(it.at, ownZone, "day"),
+    link(`#${it.number}`, `#/events/${it.of.event.event_id}/orders/${it.order_id}`),
+    eventName(it.of.event),
+    t(`till.purpose.${it.purpose}`),
+    it.clerk,
+    t(`till.method.${it.method}`),
+    money(it.amount, it.of),
+  ]);
+  return h(
+    "details",
+    {},
+    h("summary", {}, t("till.payments.all")),
+    table(
+      t("till.payments.all"),
+      [
+        t("till.time"),
+        t("till.order"),
+        t("column.event"),
+        t("till.purpose"),
+        t("till.clerk"),
+        t("till.method"),
+        `#${t("debts.amount")}`,
+      ],
+      rows,
+    ),
+    all > rows.length && quiet(t("till.payments.latest", { count: rows.length })),
+  );
 }
 
 /** @param {Api["EventTakings"][]} events */
 function reconciliation(events) {
-  const rows = events.map(({ event, reconciliation: it, ...of }) =>
-    [eventName(event), ...[it.these_takings, it.other_takings, 0 - it.refunds_owed, it.outside_tills, it.ledger].map((amount) => money(amount, of))]);
+  const rows = events.map(({ event, reconciliation: it, ...of }) => [
+    eventName(event),
+    ...[it.these_takings, it.other_takings, 0 - it.refunds_owed, it.outside_tills, it.ledger].map((amount) =>
+      money(amount, of),
+    ),
+  ]);
   const headings = ["these", "other", "owed", "outside", "balance"].map((name) => `#${t(`till.ledger.${name}`)}`);
   const agrees = events.every((event) => event.reconciliation.outside_tills === 0);
-  return h("details", {}, h("summary", {}, t(agrees ? "till.ledger.agrees" : "till.ledger.differs")),
-    table(t("till.ledger.balance"), [t("column.event"), ...headings], rows), quiet(t("till.ledger.hint")));
+  return h(
+    "details",
+    {},
+    h("summary", {}, t(agrees ? "till.ledger.agrees" : "till.ledger.differs")),
+    table(t("till.ledger.balance"), [t("column.event"), ...headings], rows),
+    quiet(t("till.ledger.hint")),
+  );
 }
 
 /** Returns a panel for each currency, with test money apart. @param {Api["EventTakings"][]} all @param {string} [hint] */
@@ -65,12 +112,26 @@ export function takingsPanels(all, title = t("till.takings"), hint) {
   return groups(all, ({ currency, decimals, event }) => `${event.test_mode} ${currency} ${decimals}`).map((events) => {
     const [of, totals] = [events[0], events.flatMap((event) => event.totals)];
     /** @param {Api["TakingsTotal"][]} some */
-    const amounts = (some) => [number(sum(some, "count")), ...[sum(some, "taken"), sum(some, "paid_out"), net(some)].map((amount) => money(amount, of))];
-    const rows = byClerk(totals).map((same) =>
-      [[same[0].clerk, " ", !same[0].in_session && badge(t("till.without"), "warn")], t(`till.method.${same[0].method}`), ...amounts(same)]);
-    const headings = [t("till.clerk"), t("till.method"), ...["payments", "taken", "paidOut", "net"].map((name) => `#${t(`till.${name}`)}`)];
-    return panel({ title, hint, actions: of.event.test_mode && badge(t("event.test"), "warn") },
-      table(title, headings, rows, [t("total"), "", ...amounts(totals)]), h("div", { class: "inset" }, methodLines(totals, of)),
-      payments(events, sum(totals, "count")), reconciliation(events));
+    const amounts = (some) => [
+      number(sum(some, "count")),
+      ...[sum(some, "taken"), sum(some, "paid_out"), net(some)].map((amount) => money(amount, of)),
+    ];
+    const rows = byClerk(totals).map((same) => [
+      [same[0].clerk, " ", !same[0].in_session && badge(t("till.without"), "warn")],
+      t(`till.method.${same[0].method}`),
+      ...amounts(same),
+    ]);
+    const headings = [
+      t("till.clerk"),
+      t("till.method"),
+      ...["payments", "taken", "paidOut", "net"].map((name) => `#${t(`till.${name}`)}`),
+    ];
+    return panel(
+      { title, hint, actions: of.event.test_mode && badge(t("event.test"), "warn") },
+      table(title, headings, rows, [t("total"), "", ...amounts(totals)]),
+      h("div", { class: "inset" }, methodLines(totals, of)),
+      payments(events, sum(totals, "count")),
+      reconciliation(events),
+    );
   });
 }

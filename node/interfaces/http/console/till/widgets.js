@@ -21,11 +21,21 @@ export function tillNotice(page, isTest = page.event?.test_mode) {
     const own = open.find(({ till_id }) => till_id === current);
     if (own && own.test_mode === isTest) return quiet(t("till.using", { name: own.name }));
     const others = open.filter(({ test_mode }) => test_mode === isTest).slice(0, 4);
-    return callout(own || others.length ? "warn" : "info", h("p", {}, t(own ? (isTest ? "till.using.real" : "till.using.practice") : "till.none.notice")),
-      bar(others.map((session) => joinButton(session, show)), action(t("till.open"), () => openTill(page, show))));
+    return callout(
+      own || others.length ? "warn" : "info",
+      h("p", {}, t(own ? (isTest ? "till.using.real" : "till.using.practice") : "till.none.notice")),
+      bar(
+        others.map((session) => joinButton(session, show)),
+        action(t("till.open"), () => openTill(page, show)),
+      ),
+    );
   }
   /** @returns {Promise<unknown>} */
-  const show = () => get("/v1/tills", page.signal).then((tills) => fill(element, notice(tills)), () => fill(element));
+  const show = () =>
+    get("/v1/tills", page.signal).then(
+      (tills) => fill(element, notice(tills)),
+      () => fill(element),
+    );
   show();
   return element;
 }
@@ -38,21 +48,37 @@ export async function payOut(page, path, of, isTest) {
   if (amount === 0) return page.reload().then(() => notify(t("till.payout.already")));
   const shown = { amount: money(amount, of), number: String(number) };
   const methods = METHODS.map((one) => [one, t(`till.method.${one}`)]);
-  ask(t("till.payout.title", shown), [
-    field(t("till.method"), select({ name: "method" }, methods, method === "other" ? "cash" : method)), quiet(t("till.payout.hint")), tillNotice(page, isTest),
-  ], async (given, key) => {
-    await send("POST", `${path}/payout`, { amount, method: given.method }, key);
-    notify(t("till.payout.done", shown));
-    await page.reload();
-  }, submit(t("till.payout.confirm", shown)));
+  ask(
+    t("till.payout.title", shown),
+    [
+      field(t("till.method"), select({ name: "method" }, methods, method === "other" ? "cash" : method)),
+      quiet(t("till.payout.hint")),
+      tillNotice(page, isTest),
+    ],
+    async (given, key) => {
+      await send("POST", `${path}/payout`, { amount, method: given.method }, key);
+      notify(t("till.payout.done", shown));
+      await page.reload();
+    },
+    submit(t("till.payout.confirm", shown)),
+  );
 }
 
 /** Shows the refund that an order's buyer has yet to collect. @param {{page: Page, path: string, order: Api["Case"], tariff: Api["Tariff"]}} view */
 export function refundOwed({ page, path, order, tariff }) {
   if (!order.refund_owed) return null;
   const amount = money(order.refund_owed, tariff);
-  const markPaid = () => ask(t("debts.paid"), quiet(t("till.markPaid.hint", { amount })),
-    (_, key) => send("POST", `${path}/refund-paid`, { amount: plainAmount(order.refund_owed, tariff) }, key).then(page.reload));
-  return callout("warn", h("p", {}, t("till.owed.order", { amount })),
-    page.may("counter:sell") && bar(action(t("till.payout"), () => payOut(page, path, tariff, page.event.test_mode)), button(t("debts.paid"), markPaid, "ghost")));
+  const markPaid = () =>
+    ask(t("debts.paid"), quiet(t("till.markPaid.hint", { amount })), (_, key) =>
+      send("POST", `${path}/refund-paid`, { amount: plainAmount(order.refund_owed, tariff) }, key).then(page.reload),
+    );
+  return callout(
+    "warn",
+    h("p", {}, t("till.owed.order", { amount })),
+    page.may("counter:sell") &&
+      bar(
+        action(t("till.payout"), () => payOut(page, path, tariff, page.event.test_mode)),
+        button(t("debts.paid"), markPaid, "ghost"),
+      ),
+  );
 }

@@ -1,5 +1,4 @@
-// The types that the console's scripts share. `openapi.d.ts` is made from `node/interfaces/http/openapi.json` by `check`, so a field
-// that is renamed in the API fails there.
+// The types that the console's scripts share. `npm run prepare` generates `openapi.d.ts` from `http/openapi.json`.
 
 type Api = import("./openapi").components["schemas"];
 
