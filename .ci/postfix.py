@@ -10,31 +10,33 @@ import os
 import re
 import secrets
 import shutil
-import socket
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from email.message import EmailMessage
 from email.parser import Parser
-from http.client import HTTPConnection
 from pathlib import Path
-from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[1] / "chaos-tests/peers"))
+
+from processes import free_ports
+
+from cluster import Node, wait_until_ready
 
 ONSALE, ROOT = (Path(argument).resolve() for argument in sys.argv[1:])
 PLAN = Path("config/plans/theatre.json").resolve()
-PASSWORD, KEY = secrets.token_hex(16), secrets.token_hex(32)
-with ExitStack() as sockets:
-    PLAIN, STARTTLS, TLS, PEER, PARTNER, HTTP = (
-        sockets.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)
-    )
+PASSWORD = secrets.token_hex(16)
+PLAIN, STARTTLS, TLS, *NODE_PORTS = free_ports(6)
+NODE = Node(ONSALE, 1, ROOT / "node", NODE_PORTS, secrets.token_hex(32))
 ENVIRONMENT = {
     "PATH": os.environ["PATH"],
     "LD_LIBRARY_PATH": f"{ROOT}/usr/lib/postfix",
-    "ONSALE_URL": f"http://127.0.0.1:{HTTP}",
-    "ONSALE_KEY": KEY,
+    "ONSALE_URL": f"http://{NODE.http_address}",
+    "ONSALE_KEY": NODE.operator_key,
 }
 # Postfix allows fewer connections than the node wants.
 MAIN_CF = f"""
@@ -142,32 +144,16 @@ def configure_node() -> None:
         "plain": f"to = 'smtp://127.0.0.1:{PLAIN}'",
         "wrong-password": f"to = 'smtps://127.0.0.1:{TLS}'\n{login} 'wrong'",
     }
-    text = f"http.operator_key = '{KEY}'\nnotifications.allow_private = ['127.0.0.1']\n"
-    for name, port in {"peer": PEER, "partner": PARTNER, "http": HTTP}.items():
-        text += f"node.{name}_address = '127.0.0.1:{port}'\n"
+    text = "notifications.allow_private = ['127.0.0.1']\n"
     for name, keys in destinations.items():
         text += f"[[notifications.destinations]]\nname = '{name}'\ncarries = 'email'\nfrom = 'box@venue.test'\n{keys}\n"
-    (ROOT / "node.toml").write_text(text)
-
-
-def call(path: str, body: object = None) -> tuple[int, str]:
-    connection = HTTPConnection("127.0.0.1", HTTP, timeout=60)
-    method, content = ("GET", None) if body is None else ("POST", json.dumps(body))
-    connection.request(method, path, content, {"authorization": f"Bearer {KEY}"})
-    with connection.getresponse() as response:
-        return response.status, response.read().decode()
-
-
-def post(path: str, body: object) -> Any:
-    status, text = call(path, body)
-    assert status < 300, text
-    return json.loads(text)
+    NODE.configure(text)
 
 
 def sell(event: int, address: str) -> str:
-    hold = post(f"/v1/events/{event}/counter/holds", {"lines": [{"quantity": 2}]})["hold_id"]
+    hold = NODE.request("POST", f"/v1/events/{event}/counter/holds", {"lines": [{"quantity": 2}]})["hold_id"]
     order = {"hold_id": hold, "payment_reference": "cash", "name": "Zoë 王", "email": address}
-    return str(post(f"/v1/events/{event}/counter/orders", order)["order_id"])
+    return str(NODE.request("POST", f"/v1/events/{event}/counter/orders", order)["order_id"])
 
 
 def received(address: str) -> list[EmailMessage]:
@@ -207,8 +193,9 @@ def main() -> None:
     configure_postfix()
     configure_node()
     postfix = ("daemon started", f"{ROOT}/usr/lib/postfix/sbin/master", "-d", "-c", f"{ROOT}/etc/postfix")
-    with running("operators", str(ONSALE), "serve", "--config", "node.toml"):
-        until("the node is ready", lambda: call("/readyz")[0] == 200)
+    NODE.start()
+    try:
+        wait_until_ready([NODE])
         start = (datetime.now(UTC) + timedelta(days=30)).isoformat(timespec="seconds")
         details = ("--name", "Aida", "--venue", "Café Royal", "--starts-at", start, "--plan", PLAN)
         event = json.loads(run(ONSALE, "ctl", "--json", "events", "create", *details))["event_id"]
@@ -227,6 +214,11 @@ def main() -> None:
         with running(*postfix):
             check_confirmation(received("late@buyer.test")[0])
         assert all(len(received(buyer)) == 1 for buyer in buyers), "an email arrived twice"
+    except BaseException:
+        print(NODE.child.error("logged:"), file=sys.stderr)
+        raise
+    finally:
+        NODE.kill()
 
 
 if __name__ == "__main__":

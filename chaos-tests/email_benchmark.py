@@ -10,7 +10,6 @@ import importlib
 import json
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,10 +20,14 @@ from typing import Any
 import grpc
 from grpc_tools import protoc
 from on_sale.mail_sink import MailSink, mail_sink
-from peers.processes import LOOPBACK, RunError, free_ports, started, when_ready
+
+sys.path.append(str(Path(__file__).resolve().parent / "peers"))
+
+from processes import LOOPBACK, RunError, when_ready
+
+from cluster import cluster
 
 PROTO = Path(__file__).resolve().parent.parent / "proto"
-OPERATOR_KEY = os.urandom(16).hex()
 TICKETS = 2
 CLIENTS = 8
 
@@ -58,8 +61,8 @@ def new_key() -> bytes:
 
 
 class Shop:
-    def __init__(self, port: int, api_key: str, event: int) -> None:
-        self.channel = grpc.insecure_channel(f"{LOOPBACK}:{port}", [("grpc.enable_http_proxy", 0)])
+    def __init__(self, address: str, api_key: str, event: int) -> None:
+        self.channel = grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)])
         self.metadata, self.event = [("authorization", f"Bearer {api_key}")], event
 
     def call(self, file: str, rpc: str, **fields: Any) -> bytes:
@@ -94,70 +97,47 @@ class Shop:
         return f"{len(times) / seconds:.0f} holds and releases a second, median {median:.1f} ms, p99 {p99:.1f} ms"
 
 
-def memory_mib(pid: int) -> int:
-    return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE") >> 20
-
-
-def cpu_s(pid: int) -> float:
-    return sum(map(int, Path(f"/proc/{pid}/stat").read_text().split()[13:15])) / os.sysconf("SC_CLK_TCK")
-
-
 def run(options: argparse.Namespace, directory: Path, sink: MailSink) -> None:
-    peer, partner, http = free_ports(3)
-    files = {
-        "plan.json": seating_plan(TICKETS * options.orders),
-        "prices.toml": "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 50 }",
-        "onsale.toml": f"""
-            node.data_dir = "{directory}/data"
-            node.peer_address = "{LOOPBACK}:{peer}"
-            node.partner_address = "{LOOPBACK}:{partner}"
-            node.http_address = "{LOOPBACK}:{http}"
-            http.operator_key = "{OPERATOR_KEY}"
-            [notifications]
-            allow_private = ["{LOOPBACK}"]
-            [[notifications.destinations]]
-            name = "email"
-            carries = "email"
-            to = "smtp://{LOOPBACK}:{sink.port}"
-            from = "tickets@example.org"
-        """,
-    }
-    for name, text in files.items():
-        (directory / name).write_text(text)
+    (directory / "plan.json").write_text(seating_plan(TICKETS * options.orders))
+    (directory / "prices.toml").write_text("currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 50 }")
+    settings = f"""
+        notifications.allow_private = ["{LOOPBACK}"]
+        [[notifications.destinations]]
+        name = "email"
+        carries = "email"
+        to = "smtp://{LOOPBACK}:{sink.port}"
+        from = "tickets@example.org"
+    """
+    with cluster(Path(options.program), directory, settings, count=1) as [node]:
 
-    def ctl(words: str) -> str:
-        variables = {"ONSALE_URL": f"http://{LOOPBACK}:{http}", "ONSALE_KEY": OPERATOR_KEY}
-        command = [options.program, "ctl", "--json", *words.split()]
-        done = subprocess.run(command, cwd=directory, env=variables, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise RunError(f"ctl {words} failed: {done.stderr}")
-        return done.stdout
+        def ctl(words: str) -> str:
+            return node.ctl(*words.split())
 
-    with started([options.program, "serve", "--config", "onsale.toml"], directory) as node:
-        when_ready(lambda: ctl("breakers open post:email --for 1h"), [node])
+        when_ready(lambda: ctl("breakers open post:email --for 1h"), [node.child])
         shop_id = json.loads(ctl("partners add Shop"))["partner_id"]
         start = f"{time.gmtime().tm_year + 1}-06-01T19:30Z"
         created = ctl(f"events create --name Final --venue Stadium --plan plan.json --starts-at {start}")
         event = json.loads(created)["event_id"]
         ctl(f"prices set {event} prices.toml")
         ctl(f"events open {event}")
-        shop = Shop(partner, re.findall(r"onsale_\w{8}_\w{32}", ctl(f"keys add --partner {shop_id}"))[0], event)
+        key = re.findall(r"onsale_\w{8}_\w{32}", ctl(f"keys add --partner {shop_id}"))[0]
+        shop = Shop(node.partner_address, key, event)
         time.sleep(2)  # The breaker takes effect.
         with ThreadPoolExecutor(32) as pool:
             list(pool.map(shop.buy, range(options.orders)))
         print("sale before:", shop.speed(options.sale_seconds), flush=True)
 
-        pid, begun = node.process.pid, time.monotonic()
-        memory, cpu_before_s = [memory_mib(pid)], cpu_s(pid)
+        begun = time.monotonic()
+        memory, cpu_before_s = [node.usage().resident_bytes >> 20], node.usage().cpu_s
         ctl("breakers close post:email")
         with ThreadPoolExecutor(1) as pool:
             during = pool.submit(shop.speed, options.sale_seconds)
             while sink.update() < options.orders and time.monotonic() < begun + options.limit_s:
-                node.check_running()
-                memory.append(memory_mib(pid))
+                node.child.check_running()
+                memory.append(node.usage().resident_bytes >> 20)
                 time.sleep(0.1)
             seconds, buyers, pdfs, size = time.monotonic() - begun, sink.update(), sink.pdfs.total(), sink.bytes
-        used_s = cpu_s(pid) - cpu_before_s
+        used_s = node.usage().cpu_s - cpu_before_s
         print("sale during:", during.result())
         print("sale after: ", shop.speed(options.sale_seconds))
         print(f"email: {buyers} buyers, {pdfs} PDFs and {size >> 20} MiB in {seconds:.0f} s")

@@ -1,4 +1,4 @@
-"""Real nodes of a given program on loopback, for benchmarks that bring their own load."""
+"""Starts real nodes of a given program on loopback, for benchmarks and checks."""
 
 import http.client
 import json
@@ -31,6 +31,12 @@ class Node:
         keys = ("id", "peer_address", "partner_address", "http_address")
         return [f"{key} = {json.dumps(getattr(self, key))}" for key in keys]
 
+    def configure(self, settings: str) -> None:
+        """Creates the node's directory and configuration file. See `cluster` for the form of `settings`."""
+        own = [f"node.{line}" for line in self.identity()] + [f"http.operator_key = '{self.operator_key}'"]
+        self.folder.mkdir()
+        (self.folder / "onsale.toml").write_text("\n".join([*own, settings]))
+
     def start(self) -> None:
         command = [str(self.program), "serve", "--config", "onsale.toml"]
         self.child = self._process.enter_context(started(command, self.folder, stop_signal=signal.SIGKILL))
@@ -61,10 +67,10 @@ class Node:
             raise RunError(f"{method} {path} returned {response.status}: {answer.decode(errors='replace')}")
         return json.loads(answer) if response.headers.get_content_type() == "application/json" else answer
 
-    def ctl(self, *words: str | Path) -> str:
+    def ctl(self, *words: object) -> str:
         """Runs `onsale ctl --json` in the cluster's directory, and returns its output."""
         variables = {"ONSALE_URL": f"http://{self.http_address}", "ONSALE_KEY": self.operator_key}
-        command = [self.program, "ctl", "--json", *words]
+        command = [str(word) for word in (self.program, "ctl", "--json", *words)]
         done = subprocess.run(
             command, cwd=self.folder.parent, env=variables, capture_output=True, text=True, check=False
         )
@@ -87,13 +93,12 @@ def cluster(program: Path, folder: Path, settings: str = "", count: int = 3) -> 
     ports, key, secret = free_ports(3 * count), secrets.token_hex(16), secrets.token_hex(16)
     nodes = [Node(program.absolute(), n + 1, folder / f"node-{n + 1}", ports[n::count], key) for n in range(count)]
     founders = ", ".join(f"{{ {', '.join(node.identity())} }}" for node in nodes)
-    shared = [f"cluster.founders = [{founders}]", f"cluster.secret = '{secret}'", f"http.operator_key = '{key}'"]
+    shared = [f"cluster.founders = [{founders}]", f"cluster.secret = '{secret}'"]
     # The nodes share a disk, so one long pause of it would stop them all.
     shared += ["log.sync_max_ms = 20000", settings]
     with ExitStack() as stack:
         for node in nodes:
-            node.folder.mkdir()
-            (node.folder / "onsale.toml").write_text("\n".join([f"node.{line}" for line in node.identity()] + shared))
+            node.configure("\n".join(shared))
             stack.callback(node.kill)
             node.start()
         wait_until_ready(nodes)

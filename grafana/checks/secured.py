@@ -1,33 +1,33 @@
 """One idle node with TLS and a shop beside the sale, so that the expressions about certificates and shops have data too."""
 
-import socket
+import secrets
+import shutil
 import subprocess
-from contextlib import ExitStack
+import sys
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "chaos-tests/peers"))
+
+from processes import LOOPBACK, free_ports
+
+from cluster import Node
 
 
 def free_addresses(count: int) -> list[str]:
-    with ExitStack() as stack:
-        bound = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [f"127.0.0.1:{listener.getsockname()[1]}" for listener in bound]
+    return [f"{LOOPBACK}:{port}" for port in free_ports(count)]
 
 
 class SecuredNode:
     """Runs `onsale serve` with new certificates until it is stopped."""
 
     def __init__(self, onsale: str, folder: Path) -> None:
-        self.certs = folder / "certs"
+        self.certs = folder.absolute() / "certs"
         subprocess.run([onsale, "certs", "init", self.certs, "--nodes", "1"], check=True, stdout=subprocess.DEVNULL)
-        self.address, peers, partners, shop = free_addresses(4)
-        config = folder / "secured.toml"
-        config.write_text(
-            f"[node]\ndata_dir = '{folder / 'secured'}'\nhttp_address = '{self.address}'\n"
-            f"peer_address = '{peers}'\npartner_address = '{partners}'\n"
-            f"[shop]\naddress = '{shop}'\n"
-            f"[tls]\ndirectory = '{self.certs / 'node-1'}'\n"
-        )
-        with (folder / "secured.log").open("w") as log:
-            self.process = subprocess.Popen([onsale, "serve", "--config", config], stdout=log, stderr=log)
+        shop, *ports = free_ports(4)
+        program = Path(shutil.which(onsale) or onsale).absolute()
+        self.node = Node(program, 1, folder / "secured", ports, secrets.token_hex(16))
+        self.node.configure(f"shop.address = '{LOOPBACK}:{shop}'\ntls.directory = '{self.certs / 'node-1'}'")
+        self.node.start()
 
     def job(self) -> dict[str, object]:
         """Returns a scrape job for its certificates and its shop alone: the node is no part of the selling cluster."""
@@ -35,12 +35,11 @@ class SecuredNode:
             "job_name": "onsale-shop",
             "scheme": "https",
             "tls_config": {"ca_file": str(self.certs / "nodes.pem")},
-            "static_configs": [{"targets": [self.address]}],
+            "static_configs": [{"targets": [self.node.http_address]}],
             "metric_relabel_configs": [
                 {"source_labels": ["__name__"], "regex": "onsale_(certificate|tls|shop).*", "action": "keep"}
             ],
         }
 
     def stop(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        self.node.kill()
