@@ -16,6 +16,15 @@ interface Heading {
   tabs?: Child;
 }
 
+/** The listeners for the server-sent events of `/v1/live`. */
+interface LiveReaders {
+  beat?: (nowMs: number) => unknown;
+  event?: (event: Api["EventSummary"]) => unknown;
+  queue?: (queue: Api["Queue"] | null) => unknown;
+  seats?: (snapshot: Api["Seats"]) => unknown;
+  changes?: (changes: Api["Changes"]) => unknown;
+}
+
 /** What a page's `open` is given. */
 interface Page {
   /** Aborted when the page is left. */
@@ -31,14 +40,14 @@ interface Page {
   guard(isDirty: () => unknown): void;
   reload(): Promise<void>;
   /** Names the live topics of the page's event that it follows, and their readers by event. */
-  follow(topics: string[], readers: Record<string, (data: any) => unknown>): void;
+  follow(topics: string[], readers: LiveReaders): void;
 
   // Only the pages of an event have these.
   event: Api["EventSummary"];
   listing: Api["Listing"];
   zone: string;
   /** The event's path in the API, and its address in the console. */
-  path: string;
+  path: Http.EventPath;
   href: string;
   /** The part of the address behind the page's name. */
   rest: string;
@@ -48,7 +57,7 @@ interface Page {
 interface OrderView {
   page: Page;
   /** The order's path in the API. */
-  path: string;
+  path: Http.OrderPath;
   order: Api["Case"];
   tariff: Api["Tariff"];
 }

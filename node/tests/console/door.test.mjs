@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 
-import { translator } from "../../interfaces/http/console/detail.js";
 import { inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, openDoor, pair, phone, scan, verdictOf } from "./door.mjs";
 import { Node, until } from "./node.mjs";
@@ -103,7 +102,6 @@ test("the phone gives the node's verdicts", async (t) => {
     "Order,Barcode,Section,Row,Seat,Price,Name\nK1,00Old-1,Stalls,E,1,20,Bo Lee",
   );
   const [page, bundle, reasons] = [await phone(t, id, "North 1"), await call("GET", "gate/bundle"), new Set()];
-  const translate = translator(texts("en"), texts("zh"));
 
   async function compare(by, text, exit = false) {
     await contact(page);
@@ -121,7 +119,11 @@ test("the phone gives the node's verdicts", async (t) => {
       advice: verdict.advice.replace(/\d+ (s|min)\b/g, "moments").replace("north 1", "north-1"),
     });
     assert.deepEqual(plain(own), plain(told), `${by} ${text}`);
-    assert.doesNotMatch(translate(told.advice) ?? told.advice, /[a-z] [a-z]/i, "the advice is translated");
+    const translated = await page.evaluate(
+      async ([advice, zh]) => (await import("/gate/detail.js")).translate(advice, zh),
+      [own.advice, texts("zh")],
+    );
+    assert.doesNotMatch(translated, /[a-z] [a-z]/i, "the advice is translated");
     reasons.add(told.reason);
   }
 

@@ -5,8 +5,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { test } from "node:test";
 
-import { files, go, inspect, press, rig, tab, texts } from "./browser.mjs";
-import { read } from "./node.mjs";
+import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
 
 const PHONE = { viewport: { width: 390, height: 844 } };
 
@@ -120,21 +119,6 @@ test("dates, errors and the scanner are in Chinese", async (t) => {
   await page.keyboard.press("Enter");
   await page.getByText(/已于 \d+ 秒前从 北门 入场/).waitFor();
   await inspect(page, "scanner-zh");
-});
-
-test("the server still has the words of each translated error", () => {
-  const source = ["node", "actors/domain"]
-    .flatMap((directory) => files(directory, ".rs"))
-    .map(read)
-    .join("")
-    .replace(/\\\n\s*/g, "");
-  const patterns = Object.entries(JSON.parse(read("node/interfaces/http/console/text/en/errors.json"))).filter(
-    ([key]) => key.startsWith("detail."),
-  );
-  assert.deepEqual(
-    patterns.filter(([, text]) => text.split(/\{\w+\}/).some((part) => !source.includes(part))),
-    [],
-  );
 });
 
 test("the console and the scanner work under a path prefix", async (t) => {

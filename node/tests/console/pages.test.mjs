@@ -112,7 +112,7 @@ test("every page fits 360 pixels, with targets of 44", async (t) => {
 });
 
 test("both languages have the same texts, and the scripts name no other", () => {
-  // The translation of an error may leave out a technical parameter.
+  // `.ci/messages.py` checks the translations of the API's sentences.
   const parameters = (all) =>
     Object.entries(all)
       .filter(([key]) => !key.startsWith("detail."))
@@ -123,15 +123,9 @@ test("both languages have the same texts, and the scripts name no other", () => 
     [...read(path).matchAll(/\bt\(\s*"([^"]+)"/g)].map((match) => match[1]),
   );
   assert.ok(named.length > 300);
-  const [en, zh] = [texts("en"), texts("zh")];
+  const en = texts("en");
   assert.deepEqual(
     named.filter((key) => !(key in en)),
-    [],
-  );
-  assert.deepEqual(
-    Object.keys(en).filter(
-      (key) => key.startsWith("detail.") && zh[key].match(/\{\w+\}/g)?.some((name) => !en[key].includes(name)),
-    ),
     [],
   );
 });

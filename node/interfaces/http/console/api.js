@@ -1,5 +1,7 @@
 // Calls of the node's public API, with the session's cookie.
 
+import { MESSAGE_IDS, readJson } from "./detail.js";
+
 /** How far the cluster's clock is ahead of this browser's. Keys carry a time, and the cluster refuses a wrong one. */
 let aheadMs = 0;
 
@@ -36,20 +38,20 @@ export function newKey() {
 export const stepKey = (key, step) =>
   key.slice(0, 15) + (parseInt(key.slice(15, 18), 16) ^ step).toString(16).padStart(3, "0") + key.slice(18);
 
-/** Adds the parameters that have a value to a path. @param {string} path @param {Record<string, unknown>} parameters */
+/** Adds the parameters that have a value to a path. @template {string} P @param {P} path @param {Http.Query<P>} parameters @returns {P} It has the same route. */
 export function withQuery(path, parameters) {
   const given = Object.entries(parameters).filter(([, value]) => value != null && value !== "");
   const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
-  return query ? `${path}?${query}` : path;
+  return /** @type {P} */ (query ? `${path}?${query}` : path);
 }
 
-/** @param {string} path @param {RequestInit} request @returns {Promise<any>} */
+/** @template T The response, which is not validated. @param {string} path @param {RequestInit} request @returns {Promise<T>} */
 async function call(path, request) {
   const lost = request.method ? { reason: "UNKNOWN_OUTCOME", retry: "later" } : { reason: "NO_ANSWER", retry: "later" };
   let answer, told;
   try {
-    answer = await fetch(url(path), request);
-    told = answer.status === 204 ? null : await answer.json();
+    answer = await fetch(url(path), { ...request, headers: { ...request.headers, ...MESSAGE_IDS } });
+    told = answer.status === 204 ? null : await readJson(answer);
   } catch (error) {
     if (answer?.status === 413) throw new Problem({ reason: "TOO_LARGE_FOR_PROXY", status: 413 });
     // An answer that is not ours, like a proxy's page, says nothing of a write either.
@@ -62,16 +64,18 @@ async function call(path, request) {
   throw new Problem(told?.reason ? told : lost);
 }
 
-/** @param {string} path @param {AbortSignal} [signal] */
+/** @template {string} P @param {Http.Path<"GET", P>} path @param {AbortSignal} [signal] @returns {Promise<Http.Response<"GET", P>>} */
 export const get = (path, signal) => call(path, { signal });
 
-/** Returns null where the API refuses for this reason. @param {string} reason @param {string} path @param {AbortSignal} [signal] */
+/** Returns null where the API refuses for this reason. @template {string} P @param {string} reason @param {Http.Path<"GET", P>} path @param {AbortSignal} [signal] @returns {Promise<Http.Response<"GET", P> | null>} */
 export const getUnless = (reason, path, signal) =>
-  get(path, signal).catch((error) => (error.reason === reason ? null : Promise.reject(error)));
+  call(path, { signal }).catch((error) => (error.reason === reason ? null : Promise.reject(error)));
 
 /** Writes. A text or a file is sent as it is, anything else as JSON.
- * @param {string} method @param {string} path @param {unknown} [body] @param {string} [key] */
-export function send(method, path, body, key = newKey()) {
+ * @template {Http.Method} M @template {string} P @param {M} method @param {Http.Path<M, P>} path @param {Http.Arguments<M, P>} bodyAndKey @returns {Promise<Http.Response<M, P>>} */
+export function send(method, path, ...bodyAndKey) {
+  /** @type {[body?: unknown, key?: string]} */
+  const [body, key = newKey()] = bodyAndKey;
   const isFile = typeof body === "string" || body instanceof Blob;
   const headers = {
     "x-onsale-console": "1",

@@ -70,8 +70,7 @@ async function start(known, why) {
 
 /** Returns an event's heading with its tabs, and what its pages know of it. @param {string} id @param {string} part @param {AbortSignal} signal */
 async function ofEvent(id, part, signal) {
-  const [path, href] = [`/v1/events/${encodeURIComponent(id)}`, `#/events/${id}`];
-  /** @type {[Api["EventSummary"], Api["Listing"]]} */
+  const [path, href] = [/** @type {const} */ (`/v1/events/${encodeURIComponent(id)}`), `#/events/${id}`];
   const [event, listing] = await Promise.all([get(path, signal), get(`${path}/listing`, signal)]);
   const [zone, badges] = [listing.zone || event.time_zone || "UTC", h("span")];
   /** @param {Api["EventSummary"]} now */
@@ -138,7 +137,7 @@ async function open() {
       params: Object.fromEntries(new URLSearchParams(query)),
       parts: segments.slice(isOfEvent ? 3 : 1),
       reload: open,
-      follow: (/** @type {any} */ ...all) => (followed = all),
+      follow: (/** @type {Parameters<Page["follow"]>} */ ...all) => (followed = all),
       heading: (/** @type {Heading} */ parts) => Object.assign(head, parts),
       guard: (/** @type {() => unknown} */ isDirty) => signal.aborted || guards.push(isDirty),
     });

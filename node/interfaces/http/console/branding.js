@@ -76,6 +76,6 @@ export async function showBranding(session) {
   if (!session?.rights.includes("events:read")) return show({});
   const signal = AbortSignal.timeout(5000);
   const organiser = await soleOrganiser(session, signal);
-  const profile = await get(withQuery("/v1/profile", { organiser }), signal).catch(() => ({}));
-  show({ ...profile, name: profile.name || organiser });
+  const profile = await get(withQuery("/v1/profile", { organiser }), signal).catch(() => null);
+  show({ ...profile, name: profile?.name || organiser });
 }

@@ -43,7 +43,6 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   /** @param {string} q @returns {Promise<number>} The number of matches. */
   async function find(q) {
     query = q;
-    /** @type {Api["DoorMatches"]} */
     const { tickets, has_more } = q
       ? await send("POST", `${path}/gate/search`, { q })
       : { tickets: [], has_more: false };
@@ -108,7 +107,6 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     localStorage.setItem("onsale-gate", gate.value);
     fill(verdict);
     const [kind, scan] = [kindOf(text), { gate: gate.value, scan_id: parseInt(key.slice(-12), 16) }];
-    /** @type {Api["Verdict"]} */
     const {
       passes,
       reason,
@@ -146,7 +144,6 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     );
   }
 
-  /** @type {Api["Privacy"]} */
   const { real_names } = await get(`${path}/privacy`, signal);
   const fields = [
     field(t("gate.ticket"), ticket, t("checkin.hint")),

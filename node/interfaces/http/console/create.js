@@ -8,16 +8,15 @@ import { BLOCKED, Hall } from "./hall.js";
 import { icon } from "./icons.js";
 import { clockAt, momentOf, ownZone, t } from "./text.js";
 
-/** @typedef {(method: string, tail: string, body?: unknown) => Promise<unknown>} Step */
+/** @typedef {(path: Http.EventPath, nextKey: () => string) => Promise<unknown>} Steps The calls that set up a new event. */
 
 /** Sets a new event up, and opens one of its pages. A step that is refused leaves the event there, and says so.
  * @param {Api["EventSummary"]} event @param {string} key @param {string} page The address after the event's, or a whole one.
- * @param {(step: Step, path: string) => Promise<unknown>} steps */
+ * @param {Steps} steps */
 export async function setUp({ event_id, plan_warnings }, key, page, steps) {
-  const path = `/v1/events/${event_id}`;
   let number = 0;
   try {
-    await steps((method, tail, body) => send(method, path + tail, body, stepKey(key, ++number)), path);
+    await steps(`/v1/events/${event_id}`, () => stepKey(key, ++number));
   } catch (error) {
     if (isUnknown(ofRetry(error))) throw ofRetry(error);
     addEventListener("opened", () => tell(t("create.partly"), problemBox(error, null)), { once: true });
@@ -43,11 +42,16 @@ async function sample(key) {
   );
   const starts_at = momentOf(`${clockAt(now() + 30 * 86400000, ownZone).slice(0, 10)}T19:30`, ownZone);
   const about = { name: t("sample.name"), venue: t("sample.venue"), starts_at, test_mode: true };
-  await setUp(await send("POST", withQuery("/v1/events", about), plan, key), key, "/sell?best=2", async (step) => {
-    await step("PUT", "/prices", prices);
-    await step("PUT", "/listing", { kind: "theatre", zone: ownZone });
-    await step("POST", "/open");
-  });
+  await setUp(
+    await send("POST", withQuery("/v1/events", about), plan, key),
+    key,
+    "/sell?best=2",
+    async (path, nextKey) => {
+      await send("PUT", `${path}/prices`, prices, nextKey());
+      await send("PUT", `${path}/listing`, { kind: "theatre", zone: ownZone }, nextKey());
+      await send("POST", `${path}/open`, undefined, nextKey());
+    },
+  );
 }
 
 /** @param {string} chosen */
@@ -88,9 +92,8 @@ export function starts() {
 /** @param {Child} label @param {string} look */
 export const sampleButton = (label, look) => action(label, sample, look);
 
-/** Blocks in a copy what is blocked in its original, with the purposes. @param {string} from @param {Step} step */
-async function blockAlike(from, step) {
-  /** @type {[Api["Blocked"], Api["Layout"], Api["Seats"]]} */
+/** Blocks in a copy what is blocked in its original, with the purposes. @param {Http.EventPath} from @param {Http.EventPath} path The copy. @param {() => string} nextKey */
+async function blockAlike(from, path, nextKey) {
   const [{ purposes, including_sold }, layout, snapshot] = await Promise.all([
     get(`${from}/blocked`),
     get(`${from}/layout?form=positions`),
@@ -99,29 +102,28 @@ async function blockAlike(from, step) {
   const hall = new Hall(layout);
   hall.take(snapshot);
   for (const { purpose, spans } of including_sold ?? purposes) {
-    await step("POST", "/block", { purpose, seats: spans });
+    await send("POST", `${path}/block`, { purpose, seats: spans }, nextKey());
     for (const { section, seat, count } of spans)
       hall.state.fill(0, hall.first[section] + seat, hall.first[section] + seat + count);
   }
   const seats = [...hall.state].flatMap((state, seat) => (state === BLOCKED ? [hall.locate(seat)] : []));
-  if (seats.length) await step("POST", "/block", { seats });
+  if (seats.length) await send("POST", `${path}/block`, { seats }, nextKey());
 }
 
 /** Makes an event with the same plan, rules, prices, blocked seats and listing, as a draft.
- * @param {Page} page @param {Record<string, unknown>} changes @param {string} key @param {string} to @param {(step: Step) => Promise<unknown>} more */
-async function copied({ event, path, listing }, changes, key, to, more) {
-  /** @type {[Api["PlanFile"], Api["Prices"] | null]} */
-  const [plan, prices] = await Promise.all([get(`${path}/plan`), getUnless("NO_PRICES", `${path}/prices`)]);
+ * @param {Page} page @param {Omit<Api["CreateEventInput"], "plan">} changes @param {string} key @param {string} to @param {Steps} more */
+async function copied({ event, path: from, listing }, changes, key, to, more) {
+  const [plan, prices] = await Promise.all([get(`${from}/plan`), getUnless("NO_PRICES", `${from}/prices`)]);
   const { venue, address, organiser, rules, starts_at } = event;
   await setUp(
     await send("POST", "/v1/events", { venue, address, organiser, rules, starts_at, ...plan, ...changes }, key),
     key,
     to,
-    async (step) => {
-      await step("PUT", "/listing", { ...listing, draft: true });
-      if (prices) await step("PUT", "/prices", prices.file);
-      await blockAlike(path, step);
-      await more(step);
+    async (path, nextKey) => {
+      await send("PUT", `${path}/listing`, { ...listing, draft: true }, nextKey());
+      if (prices) await send("PUT", `${path}/prices`, prices.file, nextKey());
+      await blockAlike(from, path, nextKey);
+      await more(path, nextKey);
     },
   );
 }
@@ -137,13 +139,12 @@ export function copy(page) {
   const { ends_at, sale_closes_at } = page.event;
   ask(t("copy"), fields, ({ name, start, test }, key) => {
     const starts_at = momentOf(start, page.zone);
-    return copied(page, { name, ends_at, sale_closes_at, test_mode: Boolean(test) }, key, "", async (step) => {
-      /** @type {Api["PolicyFile"]} */
+    return copied(page, { name, ends_at, sale_closes_at, test_mode: Boolean(test) }, key, "", async (path, nextKey) => {
       const { source } = await get(`${page.path}/policy`);
-      if (page.event.note) await step("PUT", "/note", { note: page.event.note });
-      if (source) await step("PUT", "/policy", source);
+      if (page.event.note) await send("PUT", `${path}/note`, { note: page.event.note }, nextKey());
+      if (source) await send("PUT", `${path}/policy`, source, nextKey());
       // The date comes last, so that the end and the entry rules move with it.
-      await step("PATCH", "", { starts_at });
+      await send("PATCH", path, { starts_at }, nextKey());
     });
   });
 }
@@ -158,11 +159,11 @@ export const rehearse = (page, look) =>
         { name: t("rehearse.name", { name: page.event.name.slice(0, 180) }), test_mode: true },
         key,
         "",
-        async (step) => {
+        async (path, nextKey) => {
           const [lobby_at, opens_at] = [-60000, 4000].map((afterMs) => new Date(now() + afterMs).toISOString());
-          if (Date.parse(page.event.starts_at ?? "") < now()) await step("PATCH", "", { starts_at: "" });
-          await step("POST", "/queue", { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 });
-          await step("POST", "/rehearsal", { visitors: 500 });
+          if (Date.parse(page.event.starts_at ?? "") < now()) await send("PATCH", path, { starts_at: "" }, nextKey());
+          await send("POST", `${path}/queue`, { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 }, nextKey());
+          await send("POST", `${path}/rehearsal`, { visitors: 500 }, nextKey());
         },
       ),
     look,

@@ -1,47 +1,44 @@
-// Translates the English sentences of the API. Each text `detail.*` is a pattern in English, and its translation in the
-// other languages. The texts `phrase.*` apply only inside the parameters `{duration}` and `{choices}`.
+// Translates the API's sentences by the IDs that arrive with them. The text `detail.ID` is the translation of an ID.
 
-/** Bounds the time that matching takes. */
-const LENGTH_MAX = 600;
+/** @typedef {{id: string, arguments: Record<string, string>, text: string}} Message */
+
+/** Asks for message IDs in successful responses too, whose warnings and reports contain sentences. */
+export const MESSAGE_IDS = { "x-onsale-message-ids": "1" };
+
+/** @type {Map<string, Message>} The messages received so far, by their English text. */
+const messages = new Map();
+
+/** @param {string} template @param {(name: string) => string} argument */
+const fill = (template, argument) => template.replace(/\{(\w+)\}/g, (_, name) => argument(name));
+
+/** Parses a response, and keeps its message IDs for `translate`. @param {Response} response */
+export async function readJson(response) {
+  const body = await response.json();
+  for (const message of body?.message_ids ?? []) messages.set(message.text, message);
+  delete body?.message_ids;
+  return body;
+}
 
 /**
- * Returns a function that translates a sentence, or returns undefined if no pattern matches.
- * @param {Record<string, string>} english @param {Record<string, string>} translated
+ * Returns an English sentence as if the node had sent it. The door page decides without the node when it is offline.
+ * @param {string} id @param {string} template @param {Record<string, string>} values
  */
-export function translator(english, translated) {
-  /** Returns the patterns with the most fixed text first. @param {string} prefix */
-  const patterns = (prefix) =>
-    Object.keys(english)
-      .filter((key) => key.startsWith(prefix))
-      .map((key) => {
-        const fixed = english[key].split(/\{\w+\}/);
-        const source = fixed.map((text) => text.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("(.*?)");
-        return {
-          key,
-          names: [...(english[key].match(/\{\w+\}/g) ?? [])],
-          expression: new RegExp(`^${source}$`),
-          weight: fixed.join("").length,
-        };
-      })
-      .sort((one, other) => other.weight - one.weight);
-  const [sentences, phrases] = [patterns("detail."), patterns("phrase.")];
+export function sentence(id, template, values = {}) {
+  const text = fill(template, (name) => values[name]);
+  messages.set(text, { id, arguments: values, text });
+  return text;
+}
 
-  /** @param {string} text @param {typeof sentences} known @returns {string | undefined} */
-  function translate(text, known) {
-    if (text.length > LENGTH_MAX) return undefined;
-    for (const { key, names, expression } of known) {
-      const found = expression.exec(text);
-      if (!found) continue;
-      return translated[key].replace(/\{\w+\}/g, (name) => {
-        const value = found[names.indexOf(name) + 1];
-        const isPhrase = known === phrases || name === "{duration}" || name === "{choices}";
-        return (value !== text && translate(value, isPhrase ? phrases : sentences)) || value;
-      });
-    }
-    // Many sentences begin with the request's field.
-    const [, field, rest] = /^([\w.[\]]+): (.+)$/.exec(text) ?? [];
-    const why = rest && translate(rest, known);
-    return why ? `${translated[`field.${field}`] ?? field}：${why}` : undefined;
-  }
-  return (/** @type {string} */ sentence) => translate(sentence, sentences);
+/**
+ * Returns the translation of a sentence, or the sentence itself if there is none.
+ * @param {string} text @param {Record<string, string>} texts @returns {string}
+ */
+export function translate(text, texts) {
+  const message = messages.get(text);
+  const template = message && texts[`detail.${message.id}`];
+  if (template) return fill(template, (name) => translate(message.arguments[name] ?? "", texts));
+  // Many sentences follow the name of the request's field.
+  const [, field, rest] = /^(.+?): (.+)$/.exec(text) ?? [];
+  const translated = rest && translate(rest, texts);
+  return translated === rest ? text : `${texts[`field.${field}`] ?? field}：${translated}`;
 }

@@ -14,10 +14,9 @@ const NAMES_SHOWN = 3;
 
 /** Asks, then sends the same request to this performance and, if wanted, to the rest of its series.
  * @param {Page} page @param {SeatMap} map @param {string} title @param {Child} fields @param {"block" | "unblock"} verb
- * @param {(given: Record<string, string>) => object} body @param {() => void} [done] */
+ * @param {(given: Record<string, string>) => Api["SeatListInput"]} body @param {() => void} [done] */
 function askFor({ event, path, zone }, map, title, fields, verb, body, done, isForAll = verb === "block") {
   ask(title, [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)], async (given, key) => {
-    /** @type {Api["EventEntry"][]} */
     const series = given.series ? (await get(`${path}/series`)).events : [];
     await send("POST", `${path}/${verb}`, body(given), key);
     /** @type {Child[]} */

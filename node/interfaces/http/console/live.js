@@ -24,7 +24,7 @@ function showStale(since) {
 
 /**
  * Follows topics of `/v1/live` in place of those before, until the signal is aborted.
- * @param {AbortSignal} leaving @param {string[]} topics @param {Record<string, (data: any) => void>} readers By event.
+ * @param {AbortSignal} leaving @param {string[]} topics @param {LiveReaders} readers By event.
  */
 export function follow(leaving, topics, readers = {}) {
   if (leaving.aborted) return;
@@ -43,13 +43,13 @@ export function follow(leaving, topics, readers = {}) {
 
   function open() {
     triedAt = Date.now();
-    source = new EventSource(withQuery(url("/v1/live"), { topics: topics.join(","), from: revision }));
+    source = new EventSource(url(withQuery("/v1/live", { topics: topics.join(","), from: revision })));
     for (const name of new Set(["beat", ...Object.keys(readers)])) {
       source.addEventListener(name, (event) => {
         revision = event.lastEventId || revision;
         heardAt = Date.now();
         showStale(null);
-        readers[name]?.(JSON.parse(event.data));
+        readers[/** @type {keyof LiveReaders} */ (name)]?.(JSON.parse(event.data));
       });
     }
     source.onerror = () => {

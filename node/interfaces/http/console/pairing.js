@@ -48,7 +48,7 @@ function showCode({ pairing, link, qr, problem }, refresh) {
   }, 2000);
 }
 
-/** @param {Page} page @param {string[]} doors Those of the entry rules. @param {Api["EventEntry"][]} events
+/** @param {Page} page @param {string[]} doors Those of the entry rules. @param {Api["DoorEvent"][]} events
  * @param {() => Promise<Api["Pairing"][]>} refresh */
 function pair({ event, zone }, doors, events, refresh) {
   const others = events.filter(
@@ -153,7 +153,6 @@ export async function phones(page, doors) {
 
   /** @returns {Promise<Api["Pairing"][]>} */
   async function refresh() {
-    /** @type {Api["PairingList"]} */
     const { pairings } = await get("/v1/gate/pairings", page.signal);
     const here = pairings.filter((one) => one.events.includes(page.event.event_id));
     refill(list, here, () =>
@@ -164,6 +163,6 @@ export async function phones(page, doors) {
     return pairings;
   }
   const [{ events }] = await Promise.all([get("/v1/gate/device", page.signal), repeat(page.signal, 10000, refresh)]);
-  const planned = events.filter((/** @type {Api["DoorEvent"]} */ one) => !one.cancelled);
+  const planned = events.filter((one) => !one.cancelled);
   return panel({ ...head, actions: [own, button(t("pairing.add"), () => pair(page, doors, planned, refresh))] }, list);
 }

@@ -19,7 +19,7 @@ const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? h("code",
 
 /** Sends the browser's own time, so that the node is checked against a second clock. @param {number} node */
 async function confirmClock(node) {
-  const path = `/v1/nodes/${node}/clock`;
+  const path = /** @type {const} */ (`/v1/nodes/${node}/clock`);
   const { proposed_time } = await get(path);
   const times = figures([
     [t("problems.clock.server"), moment(proposed_time, ownZone)],

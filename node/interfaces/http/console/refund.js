@@ -16,9 +16,18 @@ function done({ page }, { warnings }, notice) {
 }
 
 /** @param {OrderView} view */
+const refundSettlement = (view) =>
+  new Settlement(
+    view,
+    "danger",
+    (/** @type {Api["CounterRefundInput"]} */ body) => send("POST", `${view.path}/counter-refund/quote`, body),
+    (body, key) => send("POST", `${view.path}/counter-refund`, body, key),
+  );
+
+/** @param {OrderView} view */
 async function voidSale(view) {
-  const { path, order, tariff } = view;
-  const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
+  const { order, tariff } = view;
+  const settlement = refundSettlement(view);
   await settlement.quote(t("refund.void"), { terms: "void" });
   const seats = h(
     "div",
@@ -36,7 +45,7 @@ async function voidSale(view) {
 /** @param {OrderView} view */
 async function refundTickets(view) {
   const { page, path } = view;
-  const settlement = new Settlement(view, `${path}/counter-refund`, "danger");
+  const settlement = refundSettlement(view);
   const [choice, reason, hint] = [ticketChoice(view, update), reasonField("", false), quiet()];
   const ways = segmented(
     t("refund.terms"),
@@ -53,8 +62,14 @@ async function refundTickets(view) {
     fill(hint, t(`refund.terms.${terms}.hint`));
     if (!places.length) settlement.clear(t("refund.title"), quiet(t("refund.select")));
     else if (terms === "none")
-      settlement.offer(t("refund.cancel", { count: places.length }), `${path}/void`, { places });
-    else await settlement.quote(t("refund.confirm", { count: places.length }), { terms, places });
+      settlement.offer(t("refund.cancel", { count: places.length }), (reason, key) =>
+        send("POST", `${path}/void`, { places, reason }, key),
+      );
+    else
+      await settlement.quote(t("refund.confirm", { count: places.length }), {
+        terms: terms === "full" ? terms : "policy",
+        places,
+      });
   }
 
   await update();

@@ -111,7 +111,6 @@ function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week)
 
 /** Shows test money only until there is a real event. @param {AbortSignal} signal */
 async function load(signal) {
-  /** @type {[Api["EventList"], Api["CataloguePage"]]} */
   const [{ events }, future] = await Promise.all([
     get("/v1/events", signal),
     get(withQuery("/v1/catalogue", { order: "start", from: new Date(now()).toISOString() }), signal),

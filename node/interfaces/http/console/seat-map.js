@@ -18,10 +18,11 @@ const COLOURLESS = "#888888";
 export const PALETTE = ["#2f7ed8", "#e07b00", "#17a074", "#c2458f", "#8a63d2", "#b39700"];
 const MARKS = /** @type {const} */ (["accessible", "companion", "restricted_view"]);
 
+/** @typedef {`/v1/${"events" | "halls"}/${string}/layout`} LayoutPath */
 /** @typedef {Awaited<ReturnType<typeof seatMap>>} SeatMap */
 /** @typedef {[string, Child, string?]} LegendEntry A state's name or a colour, what it means, and a colour for the state's sign. */
 
-/** @param {string} path The layout. @param {AbortSignal} signal
+/** @param {LayoutPath} path The layout. @param {AbortSignal} signal
  * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale */
 async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   const hall = new Hall(await get(`${path}?form=positions`, signal));
@@ -38,7 +39,7 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
 
   function loadLabels() {
     labelled ??= get(path, signal).then(
-      (/** @type {Api["Layout"]} */ layout) => {
+      (layout) => {
         hall.label(layout.sections);
         painter.repaint();
       },
@@ -81,7 +82,7 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), under), hall, painter };
 }
 
-/** Shows a hall by price band. @param {string} path Its layout. @param {AbortSignal} signal */
+/** Shows a hall by price band. @param {LayoutPath} path Its layout. @param {AbortSignal} signal */
 export async function hallPreview(path, signal) {
   const { element, hall, painter } = await labelledMap(path, signal, {});
   const [colouring, entries] = byPrice(hall);

@@ -94,7 +94,7 @@ export function reportTable(report, caption, { names, first } = {}) {
   return table(caption, headings, rows, isSummed ? [t("total"), ...totals.slice(1)] : undefined);
 }
 
-/** Links to the rows of the screen as files. @param {string} path @param {Record<string, unknown>} filter */
+/** Links to the rows of the screen as files. @template {string} P @param {Http.Path<"GET", P>} path @param {Record<string, unknown>} filter */
 export const exportLinks = (path, filter, label = t("export")) =>
   h(
     "span",
@@ -105,7 +105,7 @@ export const exportLinks = (path, filter, label = t("export")) =>
       h(
         "a",
         {
-          href: withQuery(path, { ...filter, format }),
+          href: withQuery(String(path), { ...filter, format }),
           download: true,
           "aria-label": `${label} ${format.toUpperCase()}`,
         },

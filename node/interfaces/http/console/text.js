@@ -1,7 +1,7 @@
 // Words, numbers, money and times in the reader's language. Times are by the venue's clocks, whatever the browser's are.
 
 import { url } from "./api.js";
-import { translator } from "./detail.js";
+import { translate } from "./detail.js";
 import { h } from "./dom.js";
 
 const chosen =
@@ -10,17 +10,14 @@ export const language = chosen.startsWith("zh") ? "zh" : "en";
 /** The browser's own region, where it speaks the language. */
 const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
-/** @type {Record<string, string>[]} */
-const [texts, english] = await Promise.all(
-  [...new Set([language, "en"])].map(async (tag) => (await fetch(url(`/console/text/${tag}.json`))).json()),
-);
-const translate = english && translator(english, texts);
+/** @type {Record<string, string>} */
+const texts = await (await fetch(url(`/console/text/${language}.json`))).json();
 
 /** Returns a sentence of the API in the reader's language, or unchanged if there is no translation. @param {string} sentence */
 export const detail = (sentence) =>
   sentence
     .split("\n")
-    .map((line) => translate?.(line) ?? line)
+    .map((line) => translate(line, texts))
     .join("\n");
 
 /** @param {string} key */

@@ -1,5 +1,6 @@
 // Reads ticket codes and numbers. `docs/reference/ticket-codes.md` defines their formats.
 
+import { sentence } from "../detail.js";
 import { verify } from "./signature.js";
 
 /** @typedef {import("./signature.js").Bytes} Bytes */
@@ -8,7 +9,7 @@ import { verify } from "./signature.js";
 /** The node's limit, and two minutes for the phone's clock. */
 const ROTATING_AGE_MAX_S = 180;
 const ROTATING = /^([1-9]\d*-[1-9]\d*-\d+-[0-9a-f]{6})\.([^.]*)\.(\d{1,15})$/;
-const FORGED = "wrong performance, or the barcode is not genuine";
+const FORGED = sentence("gate.forged", "wrong performance, or the barcode is not genuine");
 
 const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 const fromBase64 = (/** @type {string} */ text) => Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
@@ -74,14 +75,16 @@ export async function readCode(bundle, code, nowMs) {
   if (id) {
     if (shown !== (await password(bundle.rotating_key, id, Number(seconds)))) return FORGED;
     const isStale = Math.abs(Number(seconds) - nowMs / 1000) > ROTATING_AGE_MAX_S;
-    return isStale ? "the barcode has expired, or the phone's clock is wrong" : { id, type: 0, isRotating: true };
+    return isStale
+      ? sentence("gate.expired", "the barcode has expired, or the phone's clock is wrong")
+      : { id, type: 0, isRotating: true };
   }
   const signed = staticCode(code);
-  if (!signed) return "unknown ticket";
+  if (!signed) return sentence("gate.unknown", "unknown ticket");
   if (!(await verify(fromBase64(bundle.public_key), signed.signature, signed.payload))) return FORGED;
   return signed.eventId === bundle.event_id
     ? { id: signed.id, type: signed.type, isRotating: false }
-    : "wrong performance: the ticket is for another event";
+    : sentence("gate.other", "wrong performance: the ticket is for another event");
 }
 
 /** Returns the hash under which another system's barcode is listed. @param {string} text */

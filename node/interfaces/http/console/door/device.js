@@ -1,11 +1,12 @@
 // The phone's credentials, position and clock, and its calls of the node.
 
 import { Problem, url } from "../api.js";
+import { MESSAGE_IDS, readJson } from "../detail.js";
 import { detail, t, time } from "../text.js";
 import { read, write } from "./storage.js";
 
-/** @typedef {{event_id: number, name: string, starts_at: string | null, time_zone: string, cancelled?: boolean}} Show */
-/** @typedef {{name: string, is_paired: boolean, doors: string[], until_ms: number, events: Show[]}} Access */
+/** @typedef {Api["DoorEvent"]} Show */
+/** @typedef {Api["DoorDevice"]} Access */
 
 /** A phone that is not paired keeps names for this long after its last contact. */
 const UNPAIRED_MS = 24 * 3600_000;
@@ -44,29 +45,35 @@ export function hasExpired() {
 
 /** Names a performance with its date. @param {Show} show */
 export function title({ name, starts_at, time_zone, cancelled }) {
-  const show = starts_at ? `${name}, ${time(starts_at, time_zone, "start")}` : name;
+  const show = starts_at ? `${name}, ${time(starts_at, time_zone ?? "", "start")}` : name;
   return cancelled ? t("scanner.cancelled", { show }) : show;
 }
 
-/** @param {string} route */
+/** @template {string} R @param {R} route @returns {`${Http.EventPath}/gate${R}`} */
 export const gatePath = (route, eventId = device.show?.event_id) => `/v1/events/${eventId}/gate${route}`;
 
-/** Posts the body, if there is one. @param {string} path @param {object} [body] @returns {Promise<any>} */
-export async function call(path, body, limitMs = 8000) {
+/** @template {string} P @param {Http.Path<"GET", P>} path @param {number} [limitMs] @returns {Promise<Http.Response<"GET", P>>} */
+export const get = (path, limitMs) => call("GET", path, undefined, limitMs);
+
+/** @template {string} P @param {Http.Path<"POST", P>} path @param {Http.Body<"POST", P>} body @param {number} [limitMs] @returns {Promise<Http.Response<"POST", P>>} */
+export const post = (path, body, limitMs) => call("POST", path, body, limitMs);
+
+/** @template T The response, which is not validated. @param {Http.Method} method @param {string} path @param {unknown} body @returns {Promise<T>} */
+async function call(method, path, body, limitMs = 8000) {
   const key = device.key || sessionStorage.getItem("gate-key");
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), limitMs);
   let answer;
   try {
-    const headers = { "x-onsale-console": "1", ...(key && { authorization: `Bearer ${key}` }) };
+    const headers = { "x-onsale-console": "1", ...MESSAGE_IDS, ...(key && { authorization: `Bearer ${key}` }) };
     const response = await fetch(url(path), {
-      method: body ? "POST" : "GET",
+      method,
       headers,
       body: JSON.stringify(body),
       cache: "no-store",
       signal: abort.signal,
     });
-    answer = response.status === 204 ? null : await response.json();
+    answer = response.status === 204 ? null : await readJson(response);
     if (response.ok) return answer;
   } catch {
     // The page of a proxy or of a Wi-Fi login counts as no response, whatever its status.
@@ -90,12 +97,11 @@ export const message = (error) => /** @type {Error} */ (error).message;
 
 /** Fetches the phone's events and doors. The status 401 means that its access has ended. */
 export async function refreshAccess() {
-  /** @type {Access} */
-  const access = await call("/v1/gate/device").catch(async (error) => {
+  const access = await get("/v1/gate/device").catch(async (error) => {
     if (!device.key || !hasStatus(error, 401)) throw error;
     // A node that lags may not know the key. Repeating the pairing is refused only if it has really ended.
     await pair(device.code);
-    return call("/v1/gate/device").catch(() => Promise.reject(new Problem({ detail: t("scanner.unreachable") })));
+    return get("/v1/gate/device").catch(() => Promise.reject(new Problem({ detail: t("scanner.unreachable") })));
   });
   const show = access.events.find(({ event_id }) => event_id === device.show?.event_id) ?? device.show;
   await remember({ access, show, contactMs: Date.now() });
@@ -104,6 +110,6 @@ export async function refreshAccess() {
 /** Exchanges the code of a pairing link for a key. @param {string} code */
 export async function pair(code) {
   await remember({});
-  const { key } = await call("/v1/gate/pair", { code, device: device.id });
+  const { key } = await post("/v1/gate/pair", { code, device: device.id });
   if (key !== device.key) await remember({ code, key, access: undefined, show: undefined, gate: "", isExit: false });
 }

@@ -1,5 +1,6 @@
 // Decides a scan without a network. It gives the node's verdicts in the node's words; `door.test.mjs` compares the two.
 
+import { sentence } from "../detail.js";
 import { barcodeKey, checkLetters, readCode, readNumber, ticketId } from "./codes.js";
 import { withOwnScans } from "./journal.js";
 import { byBarcode, byMedium, byNumber, orders } from "./list.js";
@@ -9,8 +10,8 @@ import { refusal } from "./rules.js";
 /** @typedef {{ticket: import("./list.js").Ticket, proof?: import("./codes.js").Proof}} Found */
 /** @typedef {string[]} Refusal The reason and the advice. */
 
-export const NOT_FOUND = "ticket not found";
-const RETURNED = ["canceled", "the ticket was returned, exchanged or resold"];
+export const NOT_FOUND = sentence("gate.missing", "ticket not found");
+const RETURNED = ["canceled", sentence("order.gone", "the ticket was returned, exchanged or resold")];
 
 /** @param {string} id @returns {Refusal} */
 function missing(id) {
@@ -23,7 +24,9 @@ function missing(id) {
 async function find(bundle, { by, text }, nowMs) {
   if (by === "medium") {
     const ticket = byMedium(text);
-    return ticket ? { ticket } : ["medium_invalid", "no ticket is linked to this wristband or card"];
+    return ticket
+      ? { ticket }
+      : ["medium_invalid", sentence("gate.medium", "no ticket is linked to this wristband or card")];
   }
   const proof = by === "code" ? await readCode(bundle, text, nowMs) : undefined;
   if (typeof proof === "object") {
@@ -42,10 +45,13 @@ async function find(bundle, { by, text }, nowMs) {
   if (proof) return ["invalid", proof];
   const typed = readNumber(text);
   if (!typed || ![0, 5].includes(typed.letters.length))
-    return ["invalid", "not a valid ticket number: enter one like 1042-3-KQFMB"];
+    return ["invalid", sentence("gate.number", "not a valid ticket number: enter one like 1042-3-KQFMB")];
   const ticket = byNumber(typed.number);
   if (typed.letters && !typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number))) {
-    return ["invalid", "wrong performance, or a typing error: check the ticket's date and number"];
+    return [
+      "invalid",
+      sentence("gate.typo", "wrong performance, or a typing error: check the ticket's date and number"),
+    ];
   }
   return ticket ? { ticket } : missing(typed.number);
 }
@@ -54,19 +60,29 @@ async function find(bundle, { by, text }, nowMs) {
 function check(bundle, { ticket, proof }, scan) {
   if (proof) {
     const [shown, known] = [ticketId(proof.id), ticketId(ticket.id)];
-    if (shown.print !== known.print) return ["invalid", "the barcode was issued before the event was reset"];
-    if (shown.generation < known.generation) return ["revoked", "the ticket was reissued: ask for the new barcode"];
+    if (shown.print !== known.print)
+      return ["invalid", sentence("gate.reset", "the barcode was issued before the event was reset")];
+    if (shown.generation < known.generation)
+      return ["revoked", sentence("gate.reissued", "the ticket was reissued: ask for the new barcode")];
     if (ticket.is_rotating_only && !proof.isRotating)
-      return ["invalid", "only the rotating code is valid: ask for the mobile ticket"];
+      return ["invalid", sentence("gate.rotating", "only the rotating code is valid: ask for the mobile ticket")];
   }
   if (ticket.scans?.some(({ scan_id }) => scan_id === scan.scan_id)) return undefined;
   if (ticket.is_blocked)
-    return ["blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"];
+    return [
+      "blocked",
+      sentence("gate.blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"),
+    ];
   if (scan.exit) return undefined;
   const lacksHolder = bundle.real_names && !ticket.holder;
   return (
     refusal(bundle, ticket, scan) ??
-    (lacksHolder ? ["document_unknown", "no ID document is on file: send the attendee to the box office"] : undefined)
+    (lacksHolder
+      ? [
+          "document_unknown",
+          sentence("gate.document.none", "no ID document is on file: send the attendee to the box office"),
+        ]
+      : undefined)
   );
 }
 
@@ -74,7 +90,7 @@ function check(bundle, { ticket, proof }, scan) {
 export async function judge(bundle, claim, scan) {
   let found = await find(bundle, claim, scan.at_ms);
   if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid"))
-    found = ["canceled", "the event is cancelled"];
+    found = ["canceled", sentence("sale.cancelled", "the event is cancelled")];
   if (Array.isArray(found))
     return { passes: false, reason: found[0], advice: found[1], ticket: "", ticket_type: "", place: "", holder: "" };
   const [ticket, proof] = [withOwnScans(found.ticket), found.proof];

@@ -8,7 +8,6 @@ import { read, write } from "./storage.js";
  *   barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][]}} Ticket */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
 /** @typedef {Record<string, Record<string, string>>} TypeNames */
-/** @typedef {{cursor: string, has_more: boolean, age_ms: number, bundle: Api["Kit"], type_names: TypeNames, orders: Order[]}} Update */
 
 /** Larger records make the first download faster, and each change slower. */
 const ORDERS_PER_RECORD = 64;
@@ -55,7 +54,7 @@ export async function clearList() {
   isStored = await write("list", (store) => store.clear());
 }
 
-/** @param {Update} update */
+/** @param {Api["DoorUpdate"]} update */
 export async function applyUpdate({ cursor, has_more, bundle, type_names, orders: changed }) {
   const removed = orders.splice(bundle.orders + 1).flatMap((order) => order ?? []);
   changed.forEach(add);

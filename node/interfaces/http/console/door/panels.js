@@ -3,7 +3,7 @@
 import { button, fill, h, quiet, refill } from "../dom.js";
 import { number, t, time, word } from "../text.js";
 import { ticketId } from "./codes.js";
-import { call, device, gatePath, message, now } from "./device.js";
+import { device, gatePath, message, now, post } from "./device.js";
 import { gateName, isAtDoor } from "./fold.js";
 import { RECENT_MAX, entries, waiting } from "./journal.js";
 import { byNumber, list, orders } from "./list.js";
@@ -77,7 +77,7 @@ function checkOutControl() {
   async function checkOut() {
     if (!confirm(t("checkin.all.hint"))) return;
     await sync();
-    await call(gatePath("/check-out"), {}, 60_000).catch((error) => fill(problem, message(error)));
+    await post(gatePath("/check-out"), undefined, 60_000).catch((error) => fill(problem, message(error)));
     link.reportDueMs = 0;
     await sync();
   }

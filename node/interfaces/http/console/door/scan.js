@@ -2,7 +2,7 @@
 
 import { t } from "../text.js";
 import { barcodeKey, checkLetters, claimedId, readNumber, ticketId } from "./codes.js";
-import { call, device, gatePath, hasExpired, isOutage, now } from "./device.js";
+import { device, gatePath, hasExpired, isOutage, now, post } from "./device.js";
 import { WAITING_MAX, record, waiting } from "./journal.js";
 import { judge } from "./judge.js";
 import { byBarcode, byMedium, byName } from "./list.js";
@@ -18,11 +18,11 @@ const UNANSWERED_MAX = 100;
 /** @type {Map<string, number>} The IDs of scans that the node may have recorded. A retry uses the same ID, so it counts once. */
 const unanswered = new Map();
 
-/** Returns undefined if the phone has to answer instead. @param {string} route @param {object} body */
-async function ask(route, body) {
+/** Returns undefined if the phone has to answer instead. @template T @param {(limitMs?: number) => Promise<T>} request */
+async function ask(request) {
   if (offlineBundle() && !link.isOnline && !hasExpired()) return undefined;
   try {
-    return await call(gatePath(route), body, offlineBundle() && PATIENCE_MS);
+    return await request(offlineBundle() && PATIENCE_MS);
   } catch (error) {
     sync();
     if (!isOutage(error) || !offlineBundle() || hasExpired()) throw error;
@@ -47,8 +47,9 @@ export async function checkIn(claim, document) {
   const scan_id = unanswered.get(subject) ?? Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n);
   if (unanswered.set(subject, scan_id).size > UNANSWERED_MAX) unanswered.delete([...unanswered.keys()][0]);
 
-  /** @type {Api["Verdict"] | undefined} */
-  const answer = await ask("/redeem", { [claim.by]: claim.text, gate, exit, scan_id, document });
+  const answer = await ask((limitMs) =>
+    post(gatePath("/redeem"), { [claim.by]: claim.text, gate, exit, scan_id, document }, limitMs),
+  );
   const [scan, bundle] = [{ scan_id, gate, exit, at_ms: now() }, offlineBundle()];
   const verdict = answer ?? (bundle && waiting().length < WAITING_MAX && (await judge(bundle, claim, scan)));
   if (!verdict) throw new Error(t("scanner.full"));
@@ -72,7 +73,8 @@ export async function undo(entry) {
 /** @param {string} q @param {boolean} asksNode Whether to include the latest sales. @param {() => boolean} isWanted
  * @returns {Promise<{tickets: Match[], has_more: boolean}>} */
 export const search = async (q, asksNode, isWanted) =>
-  ((asksNode || !offlineBundle()) && (await ask("/search", { q }))) || byName(q, isWanted);
+  ((asksNode || !offlineBundle()) && (await ask((limitMs) => post(gatePath("/search"), { q }, limitMs)))) ||
+  byName(q, isWanted);
 
 /** Returns the claim with which a search result is checked in. @param {Match} ticket @returns {Promise<Claim>} */
 export const claimOf = async ({ id, number }) => ({

@@ -1,12 +1,21 @@
 // The phone's regular contact with the node: it checks the pairing, uploads scans, and downloads changes.
 
 import { t } from "../text.js";
-import { call, device, gatePath, hasExpired, hasStatus, isOutage, message, refreshAccess, remember } from "./device.js";
+import {
+  device,
+  gatePath,
+  get,
+  hasExpired,
+  hasStatus,
+  isOutage,
+  message,
+  post,
+  refreshAccess,
+  remember,
+} from "./device.js";
 import { entries, forget, markSent, settle, waiting } from "./journal.js";
 import { applyUpdate, clearList, list } from "./list.js";
 import { clearAndClose, storage } from "./storage.js";
-
-/** @typedef {{inside: number, areas: {name: string, inside: number}[], conflicts: Api["Conflict"][]}} Report */
 
 const [ONLINE_MS, OFFLINE_MS] = [15_000, 5000];
 /** The report costs the node more as the venue fills, so a phone waits this long per thousand people inside. */
@@ -19,7 +28,7 @@ export const link = {
   /** The node answers and has this phone's scans, so it decides the next one. */
   isOnline: false,
   problem: "",
-  report: /** @type {Report | undefined} */ (undefined),
+  report: /** @type {Api["GateReport"] | undefined} */ (undefined),
   reportDueMs: 0,
 };
 
@@ -66,9 +75,9 @@ export async function upload() {
       ? [first]
       : queue.filter((entry) => entry.eventId === eventId && entry.scan.gate === gate).slice(0, UPLOAD_MAX);
     try {
-      if (first.isUndone) await call(gatePath("/undo", eventId), { ticket, scan_id, gate });
+      if (first.isUndone) await post(gatePath("/undo", eventId), { ticket, scan_id, gate });
       else
-        await call(
+        await post(
           gatePath("/scans", eventId),
           { scans: batch.map(({ ticket, scan }) => ({ ticket, ...scan })) },
           30_000,
@@ -88,8 +97,7 @@ async function download(eventId) {
   let storing;
   while (device.show?.event_id === eventId && !storage.isClosed) {
     const askedMs = Date.now();
-    /** @type {import("./list.js").Update} */
-    const update = await call(gatePath(`/updates?cursor=${list.cursor}`, eventId), undefined, 60_000);
+    const update = await get(gatePath(`/updates?cursor=${list.cursor}`, eventId), 60_000);
     if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS)
       remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
     // A new key means that test mode has ended. Its tickets are gone, and real ones get their numbers.
@@ -131,7 +139,7 @@ async function contact() {
   dispatchEvent(new Event("updated"));
   announce();
   if (link.report && Date.now() < link.reportDueMs) return;
-  const report = await call(gatePath("", eventId)).catch(() => link.report);
+  const report = await get(gatePath("", eventId)).catch(() => link.report);
   if (report && eventId === device.show?.event_id)
     Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
 }

@@ -2,6 +2,7 @@
 
 /** @import { Drawing } from "./drawing.js" */
 /** @import { Draft } from "./drafts.js" */
+/** @import { Plan } from "./from-plan.js" */
 import { get, send } from "../api.js";
 import { t } from "../text.js";
 import { Drafts } from "./drafts.js";
@@ -12,14 +13,16 @@ import { toPlan } from "./to-plan.js";
 const DRAFT_DELAY_MS = 800;
 
 /** @param {string} id */
-export const hallPath = (id) => `/v1/halls/${encodeURIComponent(id)}`;
+export const hallPath = (id) => /** @type {const} */ (`/v1/halls/${encodeURIComponent(id)}`);
 
 /** @param {string} id @param {AbortSignal} signal @returns {Promise<Draft>} */
 export async function loadHall(id, signal) {
   const { name, version, organiser, document } = await get(hallPath(id), signal);
+  const stored = /** @type {Drawing | null} */ (document);
   // A hall that was saved by another program has only its plan.
-  const isOurs = document?.format === FORMAT && Array.isArray(document.items) && document.bands?.length;
-  const drawing = isOurs ? document : fromPlan(await get(`${hallPath(id)}/plan`, signal), t("hall.word.standard"));
+  const isOurs = stored?.format === FORMAT && Array.isArray(stored.items) && stored.bands?.length;
+  const readPlan = async () => /** @type {Plan} */ (await get(`${hallPath(id)}/plan`, signal));
+  const drawing = isOurs ? stored : fromPlan(await readPlan(), t("hall.word.standard"));
   return { id, version, organiser, drawing: { ...drawing, name } };
 }
 

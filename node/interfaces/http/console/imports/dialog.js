@@ -25,7 +25,7 @@ const RETRY_MS = 3000;
 
 /** Imports a file into the page's event. @param {Page} page @param {string} kind @param {Query} [query] */
 export function importDialog(page, kind, query) {
-  /** @param {string} path @returns {Job["check"]} */
+  /** @param {`${Http.EventPath}/imports${"" | "/check"}`} path @returns {Job["check"]} */
   const post = (path) => (file, chosen) => send("POST", withQuery(path, { kind, ...chosen }), file);
   const isTemporary = page.event.test_mode && !["house-seats", "promo-codes"].includes(kind);
   open({
@@ -38,7 +38,7 @@ export function importDialog(page, kind, query) {
   });
 }
 
-/** Turns a list of seats into a plan. @param {(plan: any) => unknown} use @param {File} [chosen] */
+/** Turns a list of seats into a plan. @param {(plan: unknown) => unknown} use @param {File} [chosen] */
 export function importSeatList(use, chosen) {
   open(
     {

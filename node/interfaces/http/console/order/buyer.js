@@ -14,10 +14,8 @@ const unlessGone = (error) =>
 /** @param {OrderView} view */
 async function edit({ page, path, order }) {
   /** @param {number} id */
-  const contactIn = (id) => `/v1/events/${id}/orders/${order.order_id}/contact`;
-  /** @type {Api["OrderContact"]} */
+  const contactIn = (id) => /** @type {const} */ (`/v1/events/${id}/orders/${order.order_id}/contact`);
   const { details, is_sending, season_event_ids: known } = await get(`${path}/contact`);
-  /** @type {number[]} */
   const season =
     known.length === 1 ? ((await get(contactIn(known[0])).catch(unlessGone))?.season_event_ids ?? []) : known;
   const languages = {
@@ -60,11 +58,16 @@ async function edit({ page, path, order }) {
       is_sending ? quiet(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
       season.length > 0 && quiet(t("buyer.season")),
     ],
-    async (given, key) => {
+    async ({ name, email, phone, language, postal_address, billing_address, vat_number }, key) => {
       // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing twice.
       const others = season.filter((id) => id !== page.event.event_id);
       for (const [index, id] of [...others, page.event.event_id].entries()) {
-        const saved = send("PATCH", contactIn(id), given, key);
+        const saved = send(
+          "PATCH",
+          contactIn(id),
+          { name, email, phone, language, postal_address, billing_address, vat_number },
+          key,
+        );
         await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? partly : null);
       }
       notify(t("saved"));

@@ -45,7 +45,6 @@ export const printSheet = (...children) => printSlips([h("div", { class: "slip" 
 
 /** @param {Performance} page @param {string} orderId @param {string} [only] The number of a single ticket. */
 export async function printTickets(page, orderId, only) {
-  /** @type {[Api["PrintedOrder"], Api["OrderReceipt"]]} */
   const [order, receipt] = await Promise.all([
     get(`${page.path}/orders/${orderId}/tickets`),
     get(`${page.path}/orders/${orderId}/receipt`),

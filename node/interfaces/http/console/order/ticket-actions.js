@@ -9,13 +9,14 @@ import { printTickets } from "./print.js";
 
 /** @param {OrderView} view @param {Api["PrintedTicket"]} ticket */
 export function ticketActions({ page, path, order }, ticket) {
-  /** @param {string} label @param {string} method @param {string} verb @param {() => Child} fields */
-  const change = (label, method, verb, fields) =>
+  const ticketPath = /** @type {const} */ (`${path}/tickets/${ticket.number.split("-")[1]}`);
+  /** @param {string} label @param {() => Child} fields @param {(given: Record<string, string>, key: string) => Promise<unknown>} write */
+  const change = (label, fields, write) =>
     button(
       label,
       () =>
         ask(label, [line(seatName(ticket.place), ticket.typed_number, "inset"), fields()], async (given, key) => {
-          await send(method, `${path}/tickets/${ticket.number.split("-")[1]}/${verb}`, given, key);
+          await write(given, key);
           notify(t("done"));
           page.reload();
         }),
@@ -30,13 +31,30 @@ export function ticketActions({ page, path, order }, ticket) {
     ticket.drawn &&
       order.tickets.length > 1 &&
       action(t("print"), () => printTickets(page, order.order_id, ticket.number), "small"),
-    !ticket.holder && change(t("order.name"), "PUT", "holder", () => attendee(t("order.name.hint"))),
-    change(t("order.reissue"), "POST", "reissue", () => quiet(t("order.reissue.hint"))),
-    change(t("order.transfer"), "POST", "transfer", () => [
-      attendee(),
-      input(t("column.mail"), "email", { required: true, inputmode: "email", autocapitalize: "off" }),
-      quiet(t("order.transfer.hint")),
-    ]),
-    change(t("order.medium"), "PUT", "medium", () => input(t("field.medium"), "medium", {}, t("order.medium.hint"))),
+    !ticket.holder &&
+      change(
+        t("order.name"),
+        () => attendee(t("order.name.hint")),
+        ({ holder, document }, key) => send("PUT", `${ticketPath}/holder`, { holder, document }, key),
+      ),
+    change(
+      t("order.reissue"),
+      () => quiet(t("order.reissue.hint")),
+      (_, key) => send("POST", `${ticketPath}/reissue`, undefined, key),
+    ),
+    change(
+      t("order.transfer"),
+      () => [
+        attendee(),
+        input(t("column.mail"), "email", { required: true, inputmode: "email", autocapitalize: "off" }),
+        quiet(t("order.transfer.hint")),
+      ],
+      ({ holder, document, email }, key) => send("POST", `${ticketPath}/transfer`, { holder, document, email }, key),
+    ),
+    change(
+      t("order.medium"),
+      () => input(t("field.medium"), "medium", {}, t("order.medium.hint")),
+      ({ medium }, key) => send("PUT", `${ticketPath}/medium`, { medium }, key),
+    ),
   ];
 }

@@ -81,7 +81,6 @@ export async function timeline(view, seller) {
   let endsInExchange = false;
   /** @param {number} pauseMs */
   async function load(pauseMs) {
-    /** @type {Api["Timeline"]} */
     const { steps } = await get(`${view.path}/timeline`, signal);
     endsInExchange = Boolean(steps.findLast(({ kind }) => kind === "reversal")?.exchange);
     refill(list, steps, () =>

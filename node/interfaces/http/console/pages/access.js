@@ -37,7 +37,6 @@ function create({ session, reload }, partners, organisers) {
     input(t("access.expires"), "until", { type: "datetime-local" }, ownZone),
   ];
   ask(t("access.key"), fields, async (given, key) => {
-    /** @type {Api["NewKey"]} */
     const made = await send(
       "POST",
       "/v1/keys",
@@ -64,7 +63,6 @@ function create({ session, reload }, partners, organisers) {
 /** @param {Page} page */
 export async function open(page) {
   const { signal, may, reload, session } = page;
-  /** @type {[Api["KeyList"], Api["PartnerList"], Api["Team"]]} */
   const [{ keys }, { partners }, team] = await Promise.all([
     get("/v1/keys", signal),
     get("/v1/partners", signal),

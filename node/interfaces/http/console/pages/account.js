@@ -17,11 +17,15 @@ export function open({ session, may, reload }) {
     required: true,
     autocomplete: "current-password",
   });
-  const change = form([current, newPassword(username)], submit(t("password.change")), async (given) => {
-    await send("POST", "/v1/password", { ...given, name: `${session.organiser ?? ""}/${username}` });
-    notify(t("password.changed"));
-    reload();
-  });
+  const change = form(
+    [current, newPassword(username)],
+    submit(t("password.change")),
+    async ({ password, new_password }) => {
+      await send("POST", "/v1/password", { password, new_password, name: `${session.organiser ?? ""}/${username}` });
+      notify(t("password.changed"));
+      reload();
+    },
+  );
   const facts = [!username.startsWith(session.name) && username, session.organiser ?? t("access.all")];
   return h(
     "div",

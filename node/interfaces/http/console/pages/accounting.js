@@ -132,7 +132,6 @@ async function results(page, view) {
   if (from && until && until < from) throw new Error(t("accounting.reversed"));
   const events = filter.events && view.chosen.length ? view.chosen.map(({ event_id }) => event_id) : filter.events;
   const query = { ...filter, events, from, until: until && addDays(until, 1), test_mode: isTest || null };
-  /** @type {Api["Table"]} */
   const report = await get(withQuery(PATH, query), page.signal);
   const scope = `${eventsLabel(view)} · ${periodLabel(view)}`;
   page.heading({
@@ -169,7 +168,6 @@ async function results(page, view) {
 
 /** @param {Page} page */
 export async function open(page) {
-  /** @type {Api["EventList"]} */
   const { events } = await get("/v1/events", page.signal);
   if (!events.length) return empty("chart", t("accounting.empty"), t("accounting.empty.hint"));
   const view = viewOf(

@@ -140,6 +140,7 @@ function described(document, path, method, operation) {
 
 /** @param {Page} page */
 export async function open({ signal }) {
+  /** @type {Part} */
   const document = await get("/v1/openapi.json", signal);
   const calls = Object.entries(document.paths).flatMap(([path, methods]) =>
     current(methods).map(([verb, operation]) => {

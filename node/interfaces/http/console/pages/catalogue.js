@@ -47,7 +47,6 @@ export function withDays({ from, until, ...rest }, zone) {
 export async function open(page) {
   const { signal, params, may } = page;
   const asked = { ...withDays(params, ownZone), currency: params.price_most && params.currency };
-  /** @type {Api["CataloguePage"]} */
   const found = await get(withQuery("/v1/catalogue", asked), signal);
   if (found.total === 0 && Object.keys(params).length === 0) {
     return empty(

@@ -11,7 +11,6 @@ import { number, t, word } from "../text.js";
 
 /** Lists the events whose behaviour changes when the upgrade is finished. */
 async function affectedEvents() {
-  /** @type {{ events?: { name: string, examined: boolean, changes: { description: string }[] }[] }} */
   const { events = [] } = await get("/v1/upgrade/preview");
   return (
     events.length > 0 &&
@@ -43,13 +42,13 @@ export async function open(page) {
   const manages = may("nodes:manage");
   const done = () => (notify(t("done")), look().catch(() => {}));
 
-  /** @param {string} verb @param {number} id @param {string} method @param {string} tail */
-  const confirmed = (verb, id, method, tail) =>
+  /** @param {string} verb @param {number} id @param {(key: string) => Promise<unknown>} write */
+  const confirmed = (verb, id, write) =>
     button(t(`node.${verb}`), () =>
       ask(
         `${t(`node.${verb}`)} ${id}`,
         quiet(t(`node.${verb}.hint`)),
-        (_, key) => send(method, `/v1/nodes/${id}${tail}`, undefined, key).then(done),
+        (_, key) => write(key).then(done),
         submit(`${t(`node.${verb}`)} ${id}`, "danger"),
       ),
     );
@@ -71,9 +70,10 @@ export async function open(page) {
     manages &&
       bar(
         state === "active"
-          ? confirmed("drain", node_id, "POST", "/drain")
+          ? confirmed("drain", node_id, (key) => send("POST", `/v1/nodes/${node_id}/drain`, undefined, key))
           : action(t("node.promote"), (key) => send("POST", `/v1/nodes/${node_id}/promote`, undefined, key).then(done)),
-        state === "draining" && confirmed("remove", node_id, "DELETE", ""),
+        state === "draining" &&
+          confirmed("remove", node_id, (key) => send("DELETE", `/v1/nodes/${node_id}`, undefined, key)),
       ),
   ];
 
@@ -105,7 +105,6 @@ export async function open(page) {
   }
 
   async function look() {
-    /** @type {[Api["NodeList"], Api["GroupList"]]} */
     const [{ nodes, log_level }, { groups, silent_nodes = [] }] = await Promise.all([
       get("/v1/nodes", signal),
       get("/v1/groups", signal),

@@ -204,7 +204,6 @@ function listingCard(page) {
         key,
       );
       if (!Object.keys(changes).length) return;
-      /** @type {Api["ChangedEvent"]} */
       const { warnings } = await send(
         "PATCH",
         path,
@@ -280,13 +279,11 @@ function rulesCard(page) {
 /** @param {Page} page */
 async function fateCard(page) {
   const { path, event, may, signal } = page;
-  /** @type {Api["Returns"]} */
   const { fate, orders_to_go, refunds_under_way, unpaid_refunds, unpaid_vouchers } = await get(
     `${path}/returns`,
     signal,
   );
   async function cancel() {
-    /** @type {Api["Table"]} */
     const { columns, totals } = await get(`${path}/reports/channels`);
     const [orders, total, currency] = ["orders", "total", "currency"].map(
       (name) => totals[columns.findIndex((column) => column.name === name)],

@@ -8,7 +8,6 @@ import { moment, t } from "../text.js";
 
 /** @param {Page} page */
 export async function open({ path, href, params, signal, zone, may }) {
-  /** @type {Api["EmailList"]} */
   const { has_server, is_sending, emails, before } = await get(
     withQuery(`${path}/emails`, { before: params.before }),
     signal,

@@ -33,7 +33,6 @@ export async function open(page) {
     );
 
   async function look() {
-    /** @type {[Api["GateReport"], Api["Table"]]} */
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;

@@ -64,8 +64,9 @@ async function edit(page, id) {
 /** @param {Page} page */
 function starts({ heading, params: { then }, signal }) {
   heading({ title: t("hall.new"), subtitle: t("hall.new.hint"), back: [t("page.halls"), "#/halls"] });
-  /** @param {Plan} plan @param {string[]} warnings */
-  function openPlan(plan, warnings = []) {
+  /** @param {unknown} converted A plan that the node has validated. @param {string[]} warnings */
+  function openPlan(converted, warnings = []) {
+    const plan = /** @type {Plan} */ (converted);
     if (signal.aborted) return;
     const drawing = fromPlan({ ...plan, name: plan.name.trim() || t("hall.new") }, t("hall.word.standard"));
     imported = { hall: { id: newKey(), version: 0, organiser: "", drawing }, warnings };
@@ -175,7 +176,6 @@ function hallCard({ session, signal, reload }, saved, draft) {
 
 /** @param {Page} page */
 async function list(page) {
-  /** @type {{halls: Api["HallSummary"][]}} */
   const { halls } = await get("/v1/halls", page.signal);
   const drafts = new Drafts(page.session).all();
   const cards = [

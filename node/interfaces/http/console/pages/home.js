@@ -126,11 +126,9 @@ export async function open(page) {
   const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
   page.heading({ subtitle: calm, actions: door || newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {
-    /** @type {Api["CataloguePage"][]} */
     const [hot, upcoming] = await Promise.all(
       ["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)),
     );
-    /** @type {Api["Attention"]} */
     const found = await get("/v1/attention", signal);
     refill(attention, found, () => matters(found));
     refill(

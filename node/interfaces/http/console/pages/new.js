@@ -42,7 +42,6 @@ async function create(
     test_mode: mode === "test",
   };
   const ends_at = new Date(Date.parse(about.starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString();
-  /** @type {Api["EventSummary"]} */
   const event = await send("POST", "/v1/events", { ...about, ends_at, plan }, key);
   sessionStorage.removeItem(DRAFT);
   // The hall editor has shown the plan's warnings.
@@ -50,8 +49,8 @@ async function create(
     { ...event, plan_warnings: [] },
     key,
     others.length ? `#/series/${event.event_id}/checklist` : "/checklist",
-    async (step) => {
-      await step("PUT", "/listing", { kind, zone, draft: true });
+    async (path, nextKey) => {
+      await send("PUT", `${path}/listing`, { kind, zone, draft: true }, nextKey());
       if (others.length) await addDates(event, others);
     },
   );
@@ -69,7 +68,6 @@ function restore(element, saved) {
 
 /** @param {Page} page */
 export async function open({ session, signal, params, heading }) {
-  /** @type {[{halls: Api["HallSummary"][]}, Api["EventList"], string[]]} */
   const [saved, { events }, names] = await Promise.all([
     get("/v1/halls", signal),
     get("/v1/events", signal),

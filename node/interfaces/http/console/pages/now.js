@@ -63,14 +63,14 @@ function colouring(by, { hall }, { runs }) {
 /** @param {Page} page @param {string} phase @param {boolean} hasRoom */
 function phaseButtons(page, phase, hasRoom) {
   const { may, path, event } = page;
-  /** @param {string} verb @param {string} [look] */
+  /** @param {"pause" | "resume"} verb @param {string} [look] */
   const at = (verb, look) =>
     action(
       [icon(verb === "pause" ? verb : "play"), t(`sale.${verb}`)],
       async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))),
       look,
     );
-  /** @param {string} verb */
+  /** @param {"close" | "reopen"} verb */
   const confirmed = (verb) =>
     button(t(`sale.${verb}`), () =>
       ask(
@@ -101,7 +101,6 @@ export async function open(page) {
   /** @type {ReturnType<typeof blocking> | null} */
   const picking = may("events:manage") && map.hall.size ? blocking(page, map) : null;
 
-  /** @type {Api["SeatSales"]} */
   let sales = await get(`${path}/seat-sales`, signal);
   let [event, salesAt] = [page.event, now()];
   const ways = ["state", "price", "channel", "time"].map((way) => [way, t(`map.by.${way}`)]);
@@ -139,7 +138,6 @@ export async function open(page) {
   async function readRevenue() {
     const { revision } = event;
     if (revision === revenueRevision) return;
-    /** @type {Api["Table"]} */
     const report = await get(
       withQuery("/v1/reports/accounting", { events: event.event_id, test_mode: event.test_mode }),
       signal,

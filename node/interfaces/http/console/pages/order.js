@@ -75,9 +75,8 @@ async function ticketList(view, places) {
 /** @param {Page} page */
 export async function open(page) {
   const { signal } = page;
-  const path = `${page.path}/orders/${encodeURIComponent(page.rest)}`;
+  const path = /** @type {const} */ (`${page.path}/orders/${encodeURIComponent(page.rest)}`);
   const listed = withQuery("/v1/reports/orders", { event: page.event.event_id, q: page.rest });
-  /** @type {[Api["Case"], Api["Tariff"], Api["Table"]]} */
   const [order, tariff, rows] = await Promise.all([
     get(path, signal),
     get(`${page.path}/tariff`, signal),

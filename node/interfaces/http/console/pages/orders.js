@@ -23,11 +23,10 @@ function withSeatLabel(typed) {
 
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
-  /** @type {Api["UnusualList"]} */
   const { orders } = (await getUnless("FORBIDDEN", `${path}/unusual`, signal)) ?? { orders: [] };
   const rows = orders.map(({ order_id, at, detail }) => [link(detail, `${href}/orders/${order_id}`), moment(at, zone)]);
   const review = (/** @type {string} */ key) =>
-    send("POST", `${path}/unusual/review`, { through: orders.at(-1)?.number }, key).then(reload);
+    send("POST", `${path}/unusual/review`, { through: orders[orders.length - 1].number }, key).then(reload);
   return (
     orders.length > 0 &&
     card(
@@ -41,15 +40,14 @@ async function unusual({ path, signal, href, zone, may, reload }) {
 /** Refunds the paid orders that a filter finds. The dialog counts and sums them first, and only those are refunded.
  * @param {Page} page @param {Record<string, unknown>} filter */
 async function refundAll({ path, reload }, filter) {
-  /** @type {[Api["Table"], Api["Tariff"]]} */
   const [found, tariff] = await Promise.all([
     get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })),
     get(`${path}/tariff`),
   ]);
   if (found.next_page) throw new Error(t("orders.refund.many", { count: REFUNDS_MAX }));
-  const paths = records(found).map(({ order_id }) => `${path}/orders/${order_id}`);
+  const paths = records(found).map(({ order_id }) => /** @type {const} */ (`${path}/orders/${String(order_id)}`));
   let [sum, done, hasReasons] = [0, 0, true];
-  for (const one of paths) sum += /** @type {Api["Worth"]} */ (await get(`${one}/take-back`)).refund;
+  for (const one of paths) sum += (await get(`${one}/take-back`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
   ask(
@@ -80,7 +78,6 @@ export async function open(page) {
   const [href, event] = page.event ? [`${page.href}/orders`, page.event.event_id] : ["#/orders", undefined];
   const { page: start, ...asked } = params;
   const filter = { ...withDays(asked, page.zone ?? ownZone), q: params.q && withSeatLabel(params.q), event };
-  /** @type {Api["Table"]} */
   const found = await get(withQuery("/v1/reports/orders", { ...filter, page: start }), signal);
   const list = h("div");
   /** @type {string[]} */

@@ -10,7 +10,6 @@ import { t } from "../text.js";
 
 /** @param {Page} page @param {Api["PaymentAccount"]} account @param {boolean} force @param {string} key @returns {Promise<void>} */
 async function remove(page, account, force, key) {
-  /** @type {Api["AccountRemoval"]} */
   const { is_deleted, unfinished_payments, paid_orders } = await send(
     "DELETE",
     `${pathOf(account.name)}?force=${force}`,
@@ -106,11 +105,9 @@ function card(page, list, account) {
 /** @param {Page} page */
 export async function open(page) {
   const { params, session, signal } = page;
-  /** @type {Api["PaymentAccounts"]} */
   const all = await get("/v1/payment-accounts", signal);
   const names = [...(await organisers(session, signal)), ...all.accounts.map((one) => one.organiser)];
   const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
-  /** @type {Api["PaymentAccounts"]} */
   const { configured } = session.organiser
     ? all
     : await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, signal);

@@ -66,7 +66,6 @@ function listed(kind, tariff, payments) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, href, signal, may } = page;
-  /** @type {[Api["Payments"], Api["Tariff"]]} */
   const [list, tariff] = await Promise.all([get(`${path}/payments`, signal), get(`${path}/tariff`, signal)]);
   page.heading({
     actions: may("events:manage") && link(t("terms.tab.payments"), `${href}/prices?tab=payments`, "button"),

@@ -15,7 +15,6 @@ const file = (title, text) => text && h("details", {}, h("summary", {}, title), 
 export async function open(page) {
   const { path, signal, may } = page;
   if (may("events:manage")) return termsEditor(page);
-  /** @type {[Api["Prices"] | null, Api["Tariff"], Api["Layout"], Api["PolicyFile"] | null]} */
   const [current, tariff, { categories }, policy] = await Promise.all([
     getUnless("NO_PRICES", `${path}/prices`, signal),
     get(`${path}/tariff`, signal),

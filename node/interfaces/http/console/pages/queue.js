@@ -44,7 +44,7 @@ async function withoutRoom(page) {
 
 /** @param {Page} page @param {() => Api["Queue"]} latest */
 function knobs({ path, zone, event }, latest) {
-  /** The call sets everything, so the rest is sent as it is. @param {object} changes @param {string} key */
+  /** The call sets everything, so the rest is sent as it is. @param {Partial<Api["QueueSettingsInput"]>} changes @param {string} key */
   function set(changes, key) {
     const { paused, closed, per_minute, at_the_desk_max, hold_ms } = latest();
     return send(
@@ -113,7 +113,6 @@ function knobs({ path, zone, event }, latest) {
 export async function open(page) {
   const { path, zone, signal, may } = page;
   if (!page.event.has_waiting_room) return withoutRoom(page);
-  /** @type {Api["Queue"]} */
   let queue = await get(`${path}/queue`, signal);
   const [counts, state, buttons] = [h("div", { class: "live" }), h("p"), bar()];
   const x = (/** @type {number} */ at) => time(at, zone, "clock");

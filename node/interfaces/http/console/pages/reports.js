@@ -65,7 +65,6 @@ function closePeriod({ path, reload }) {
 
 /** @param {Page} page */
 async function debtsCard({ path, href, signal, may, reload }) {
-  /** @type {[Api["DebtList"], Api["Tariff"]]} */
   const [{ debts, count }, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
   const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
     const markPaid = () =>
@@ -103,8 +102,10 @@ async function shown(page, name) {
     href,
     signal,
   } = page;
-  const path = name === "returning-buyers" ? `/v1/reports/${name}` : `${page.path}/reports/${name}`;
-  /** @type {Api["Table"]} */
+  const path =
+    name === "returning-buyers"
+      ? "/v1/reports/returning-buyers"
+      : /** @type {const} */ (`${page.path}/reports/${name}`);
   const report = await get(withQuery(path, { step, compare, until }), signal);
   /** @param {string} parameter @param {(string | number)[][]} options */
   const choice = (parameter, options) => {
@@ -116,10 +117,8 @@ async function shown(page, name) {
     );
     return chosen;
   };
-  /** @type {Api["CatalogueEvent"][]} */
   const others = name === "pace" ? (await get("/v1/catalogue?page_size=1000", signal)).events : [];
   const comparable = others.filter(({ event_id, starts_at }) => starts_at && event_id !== page.event.event_id);
-  /** @type {string[]} */
   const closed = name === "settlement" ? (await get(`${page.path}/ledger`, signal)).closed : [];
   const { zone, revision, made_at, events_elsewhere } = report.about;
   return [

@@ -67,7 +67,6 @@ function placeLine(cart, types, place, at) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, signal } = page;
-  /** @type {Api["Tariff"]} */
   const tariff = await get(`${path}/tariff`, signal);
   if (isPending(path)) {
     const { order, body } = await settle(path);

@@ -108,7 +108,6 @@ function row(performance, box) {
 
 /** Offers to finish performances whose creation was interrupted. @param {Page} page @param {Performance[]} all */
 async function unfinishedNotice(page, all) {
-  /** @type {Api["Series"]} */
   const { events, unfinished } = await get(`${pathOf(all[0])}/series`, page.signal);
   const original = events.find(({ event_id }) => !unfinished.includes(event_id));
   const dates = events.flatMap(({ event_id, starts_at }) =>

@@ -12,7 +12,7 @@ import { t } from "../text.js";
  * @typedef {object} Settings What a form of this page is given.
  * @property {Page} page
  * @property {string} organiser
- * @property {string} query The query string that names the organiser to the API.
+ * @property {`?${string}`} query The query string that names the organiser to the API.
  * @property {(message: string) => Promise<void>} saved Returns to where the user came from, or reloads the page.
  */
 

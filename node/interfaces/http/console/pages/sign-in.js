@@ -67,7 +67,9 @@ export function signIn(start, why) {
     show(
       t("sign.in"),
       problem ? problemBox(problem, () => location.reload()) : null,
-      entry([name, password], t("sign.in"), (given) => send("POST", "/v1/session", given).then(start, wrongPassword)),
+      entry([name, password], t("sign.in"), ({ name, password }) =>
+        send("POST", "/v1/session", { name, password }).then(start, wrongPassword),
+      ),
       providerButtons(),
       h(
         "div",
@@ -82,7 +84,7 @@ export function signIn(start, why) {
     const key = input(t("entry.key"), "key", { type: "password", required: true }, t("entry.key.hint"));
     show(
       t("sign.in"),
-      entry(key, t("sign.in"), (given) => send("POST", "/v1/session", given).then(start)),
+      entry(key, t("sign.in"), ({ key }) => send("POST", "/v1/session", { key }).then(start)),
       back(),
     );
   }
@@ -112,7 +114,7 @@ export function signIn(start, why) {
       t(isNew ? "entry.join" : "entry.choose", about),
       quiet(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
       entry(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (given) => {
-        const session = await send("POST", "/v1/password", { ...given, token: value });
+        const session = await send("POST", "/v1/password", { new_password: given.new_password, token: value });
         forgetLink();
         start(session);
       }),

@@ -50,7 +50,6 @@ function row(page, team, member) {
 
 /** @param {Page} page */
 export async function open(page) {
-  /** @type {Api["Team"]} */
   const team = await get("/v1/team", page.signal);
   const members = team.members.sort((one, other) => nameOf(one).localeCompare(nameOf(other), language));
   page.heading({

@@ -55,7 +55,6 @@ function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
 
 /** @param {Page} page @param {string} id @param {boolean} isOwn */
 async function sessionReport(page, id, isOwn) {
-  /** @type {Api["TillReport"]} */
   const report = await get(`/v1/tills/${encodeURIComponent(id)}`, page.signal);
   const { session, events, not_counted } = report;
   const title = () => [session.name, practiceBadge(session)];
@@ -120,7 +119,6 @@ function overview(page, { current, open }) {
 /** @param {Page} page */
 async function period({ params, signal, may }) {
   const [from, until] = [params.from || today(), params.until || today()].sort();
-  /** @type {Api["Takings"]} */
   const { events, unavailable } = await get(withQuery("/v1/takings", { from, until: addDays(until, 1) }), signal);
   const day = { type: "date", max: "9998-12-31" };
   return [
@@ -155,7 +153,6 @@ export async function open(page) {
     ),
   });
   if (part === "takings") return period(page);
-  /** @type {Api["TillList"]} */
   const tills = await get(withQuery("/v1/tills", { page: page.params.page }), page.signal);
   if (part === "") return overview(page, tills);
   if (part !== "sessions") return sessionReport(page, part, part === tills.current);

@@ -11,9 +11,9 @@ const SHOWN_MAX = 50;
 /** @param {Page} page */
 export async function undelivered({ path, signal, href, may, reload }) {
   if (!may("events:manage")) return false;
-  /** @type {Api["PostReport"]} A leader of an older version lists no messages. */
+  // A leader of an older version lists no messages.
   const { destinations, undelivered: messages = [] } = await get(`${path}/notifications`, signal);
-  /** @param {string} destination @param {string} verb @param {Record<string, unknown>} body @param {string} key */
+  /** @param {string} destination @param {"resend" | "dismiss"} verb @param {Api["SelectMessagesInput"]} body @param {string} key */
   const resolve = async (destination, verb, body, key) => {
     await send("POST", `${path}/notifications/${encodeURIComponent(destination)}/${verb}`, body, key);
     if (verb === "resend") notify(t("undelivered.queued"));

@@ -37,9 +37,7 @@ export function readAmount(typed, tariff) {
   return amount;
 }
 
-/** @typedef {(verb: string, body: object, key: string) => Promise<unknown>} Write */
-
-/** @param {Api["Tariff"]} tariff @param {Api["Charge"]} charge @param {Write} write */
+/** @param {Api["Tariff"]} tariff @param {Api["Charge"]} charge @param {(refund: Omit<Api["ManualRefundInput"], "charge">, key: string) => Promise<unknown>} write */
 function recordRefund(tariff, charge, write) {
   const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
   const isTransfer = charge.provider === "bank_transfer";
@@ -66,10 +64,9 @@ function recordRefund(tariff, charge, write) {
     ],
     async ({ amount, method = "bank", reference, force, further }, key) =>
       write(
-        "record-refund",
         {
-          amount: amount && readAmount(amount, tariff),
-          method,
+          amount: amount ? readAmount(amount, tariff) : undefined,
+          method: method === "bank" ? "bank" : "provider",
           reference,
           force: isTransfer || Boolean(method === "bank" ? force : further),
         },
@@ -82,10 +79,14 @@ function recordRefund(tariff, charge, write) {
 export function chargeItem({ path, href, zone, rest, may, reload }, tariff, payment, charge) {
   const amount = (/** @type {number} */ minor) => amountOf(minor, charge, tariff);
   const [isTransfer, isStopped] = [charge.provider === "bank_transfer", charge.stopped_refunds.length > 0];
-  /** @type {Write} */
-  const write = (verb, body, key) =>
-    send("POST", `${path}/payments/${payment.order_id}/${verb}`, { charge: charge.charge, ...body }, key).then(
-      () => (notify(t(`payments.done.${verb}`)), reload()),
+  const paymentPath = /** @type {const} */ (`${path}/payments/${payment.order_id}`);
+  /** @param {string} verb */
+  const done = (verb) => (notify(t(`payments.done.${verb}`)), reload());
+  const record = () =>
+    recordRefund(tariff, charge, (body, key) =>
+      send("POST", `${paymentPath}/record-refund`, { charge: charge.charge, ...body }, key).then(() =>
+        done("record-refund"),
+      ),
     );
   /** @param {string} kind @param {Api["RefusedRefund"]} refund */
   const refusal = (kind, refund) =>
@@ -99,7 +100,7 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
     ask(
       t("money.refund"),
       quiet(`${providerName(charge.provider)}: ${charge.charge}`),
-      (_, key) => write("refund", {}, key),
+      (_, key) => send("POST", `${paymentPath}/refund`, { charge: charge.charge }, key).then(() => done("refund")),
       submit(`${t("money.refund")} ${amount(charge.amount)}`, "danger"),
     );
   const state = isTransfer && charge.refund_due > 0 ? "by hand" : charge.state;
@@ -145,17 +146,23 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
     may("money:refund") &&
       bar(
         state === "unmatched" && button(t("money.refund"), refund),
-        isStopped && !isTransfer && action(t("payments.retry"), (key) => write("retry-refund", {}, key)),
-        charge.refund_due > 0 && button(t("payments.record"), () => recordRefund(tariff, charge, write)),
+        isStopped &&
+          !isTransfer &&
+          action(t("payments.retry"), (key) =>
+            send("POST", `${paymentPath}/retry-refund`, { charge: charge.charge }, key).then(() =>
+              done("retry-refund"),
+            ),
+          ),
+        charge.refund_due > 0 && button(t("payments.record"), record),
       ),
   );
 }
 
 /** Returns the charges of an order whose refunds are due or were made outside Onsale. @param {OrderView} view */
 export async function orderCharges({ page, order, tariff }) {
-  /** @type {Api["Payment"] | false} Orders of the box office and of archived events have none. */
+  // Orders of the box office and of archived events have no payment.
   const payment =
-    page.may("money:read") && (await get(`${page.path}/payments/${order.order_id}`, page.signal).catch(() => false));
+    page.may("money:read") && (await get(`${page.path}/payments/${order.order_id}`, page.signal).catch(() => null));
   const items = payment
     ? payment.charges
         .filter((one) => one.refund_due > 0 || one.other_refunds?.length)

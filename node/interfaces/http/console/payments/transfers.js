@@ -75,11 +75,10 @@ function upload(page, tariff) {
     field(t("payments.dates"), select({ name: "date_order" }, orders)),
   ];
   ask(t("payments.upload"), fields, async ({ date_order }, key) => {
-    /** @type {Api["StatementReport"]} */
     const { lines } = await send(
       "POST",
       withQuery(`${page.path}/bank-transfers/statement`, { date_order }),
-      file.files?.[0],
+      file.files?.[0] ?? "",
       key,
     );
     const groups = Object.entries(OUTCOMES).map(([outcome, tone]) => {
@@ -121,11 +120,10 @@ function row(
         ),
       ],
       async (given, key) => {
-        /** @type {Api["BankTransfer"]} */
         const after = await send(
           "POST",
           `${path}/bank-transfers/${order_id}/receipts`,
-          { ...given, amount: readAmount(given.amount, tariff) },
+          { booked_on: given.booked_on, amount: readAmount(given.amount, tariff) },
           key,
         );
         if (after.received === received && after.refund_due === refund_due)
@@ -168,7 +166,6 @@ export async function transfersPanel(page, tariff) {
     may,
     params: { search },
   } = page;
-  /** @type {Api["BankTransfers"]} */
   const { awaited, transfers } = await get(withQuery(`${path}/bank-transfers`, { search }), signal);
   const title = t("payments.transfers");
   const headings = [

@@ -1,6 +1,6 @@
 // The dialog that exchanges tickets for other seats or another date.
 
-import { get, now, withQuery } from "../api.js";
+import { get, now, send, withQuery } from "../api.js";
 import { dialog, form } from "../ask.js";
 import { bar, button, field, fill, h, link, quiet, select } from "../dom.js";
 import { dated, t } from "../text.js";
@@ -17,7 +17,6 @@ async function otherEvents({ event, signal }) {
     from: new Date(now() - RUNNING_MS).toISOString(),
     page_size: 1000,
   });
-  /** @type {[Api["EventList"], {events: Api["CatalogueEvent"][]}]} */
   const [{ events }, listed] = await Promise.all([get("/v1/events", signal), get(upcoming, signal)]);
   const closed = new Set(
     listed.events.filter(({ phase }) => phase === "closed" || phase === "cancelled").map(({ event_id }) => event_id),
@@ -40,12 +39,17 @@ async function otherEvents({ event, signal }) {
 
 /** @param {OrderView} view */
 export async function exchange(view) {
-  const { page, path, order } = view;
+  const { page, order } = view;
   const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [
     event_id,
     dated(name, starts_at_local),
   ]);
-  const settlement = new Settlement(view, `${path}/exchange`, "primary");
+  const settlement = new Settlement(
+    view,
+    "primary",
+    (/** @type {Api["CounterExchangeInput"]} */ body) => send("POST", `${view.path}/exchange/quote`, body),
+    (body, key) => send("POST", `${view.path}/exchange`, body, key),
+  );
   const update = () => change(() => {});
   const [choice, reason, hall, names] = [
     ticketChoice(view, update),

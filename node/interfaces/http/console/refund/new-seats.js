@@ -14,11 +14,10 @@ import { seatName, t } from "../text.js";
  * @param {OrderView} view @param {number} eventId @param {AbortSignal} signal
  * @param {() => Api["CaseTicket"][]} tickets The old tickets.
  * @param {(edit: () => unknown) => unknown} change Runs one edit at a time.
- * @param {() => object} options More fields of the cart.
+ * @param {() => Partial<Api["CounterHoldInput"]>} options More fields of the cart.
  */
 export async function newSeats({ page, tariff: { currency } }, eventId, signal, tickets, change, options) {
-  const path = `/v1/events/${eventId}`;
-  /** @type {[Api["Tariff"], import("../seat-map.js").SeatMap]} */
+  const path = /** @type {const} */ (`/v1/events/${eventId}`);
   const [tariff, map] = await Promise.all([get(`${path}/tariff`, signal), seatMap({ ...page, path, signal }, pick)]);
   if (tariff.currency !== currency) throw new Error(t("exchange.currency"));
   const { hall, painter, reasons } = map;
@@ -42,7 +41,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     });
   }
 
-  /** @param {object} body @returns {Promise<Api["Cart"]>} */
+  /** @param {Api["CounterHoldInput"]} body @returns {Promise<Api["Cart"]>} */
   const hold = async (body) =>
     (cart = await send("POST", `${path}/counter/holds`, { ...options(), ...body, replaces: cart?.hold_id }));
 
@@ -62,7 +61,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
 
   /** Holds the selection with the old tickets' types. Places of one type share a line, because a hold has few. */
   function holdSelection() {
-    /** @type {Map<string, {ticket_type: string, seats: object[], quantity: number, section?: number}>} */
+    /** @type {Map<string, {ticket_type: string, seats: {section: number, seat: number}[], quantity: number, section?: number}>} */
     const lines = new Map();
     tickets().forEach((ticket, at) => {
       const { section, seat } = places[at];
@@ -70,7 +69,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
       const area = hall.standing[section] ? section : undefined;
       const line = lines.get(`${area} ${ticket_type}`) ?? {
         ticket_type,
-        seats: /** @type {object[]} */ ([]),
+        seats: /** @type {{section: number, seat: number}[]} */ ([]),
         quantity: 0,
         section: area,
       };

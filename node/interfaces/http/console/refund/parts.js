@@ -1,6 +1,6 @@
 // What the dialogs of refunds and exchanges share: the tickets, the reason, and the money.
 
-import { Problem, send } from "../api.js";
+import { Problem } from "../api.js";
 import { isUnknown, problemBox, submit } from "../ask.js";
 import { field, fill, h, input, select } from "../dom.js";
 import { money, seatName, t } from "../text.js";
@@ -55,26 +55,31 @@ export function ticketChoice({ order, tariff }, onchange) {
   };
 }
 
-/** Shows the server's quote, and sends exactly the request that was quoted. */
+/** @typedef {Pick<Api["CounterRefundInput"], "difference" | "method" | "reason">} Confirmation What the clerk adds to a quoted request. */
+
+/** @template Result @typedef {{write: (reason: string, key: string) => Promise<Result>, instruction?: string}} Request */
+
+/** Shows the server's quote, and sends exactly the request that was quoted. @template {object} Body @template Result */
 export class Settlement {
   #lines = h("div", { "aria-live": "polite" });
   #payment = h("div", { class: "stack" });
   #turn = 0;
   /** @type {string | undefined} The method that the clerk chose. An empty one leaves a refund to be collected. */
   #chosen;
-  /** @type {(() => {path: string, body: object, instruction?: string}) | null} */
+  /** @type {(() => Request<Result>) | null} */
   #request = null;
-  /** @type {{key: string, path: string, body: object, instruction?: string} | null} A retry repeats this, whatever the dialog shows. */
+  /** @type {(Request<Result> & {key: string}) | null} A retry repeats this, whatever the dialog shows. */
   #sent = null;
   /** @type {() => unknown} Quotes again after a refusal. */
   onrefused = () => this.#again();
   /** @type {() => unknown} */
   #again = () => {};
 
-  /** @param {OrderView} view @param {string} path @param {string} look */
-  constructor(view, path, look) {
+  /** @param {OrderView} view @param {string} look @param {(body: Body) => Promise<Api["CounterQuote"]>} requestQuote @param {(body: Body & Confirmation, key: string) => Promise<Result>} commit */
+  constructor(view, look, requestQuote, commit) {
     this.view = view;
-    this.path = path;
+    this.requestQuote = requestQuote;
+    this.commit = commit;
     this.till = tillNotice(view.page);
     this.confirm = submit("", look);
     this.element = h("div", { class: "stack" }, this.#lines, this.#payment);
@@ -93,25 +98,25 @@ export class Settlement {
     return ++this.#turn;
   }
 
-  /** Offers a request that moves no money. @param {string} label @param {string} path @param {object} body */
-  offer(label, path, body) {
+  /** Offers a request that moves no money. @param {string} label @param {Request<Result>["write"]} write */
+  offer(label, write) {
     this.clear(label, null);
-    [this.#request, this.confirm.disabled] = [() => ({ path, body }), false];
+    [this.#request, this.confirm.disabled] = [() => ({ write }), false];
   }
 
-  /** @param {string} label @param {object} body @returns {Promise<void>} */
+  /** @param {string} label @param {Body} body @returns {Promise<void>} */
   async quote(label, body) {
     const [turn, again] = [this.clear(label), () => this.quote(label, body)];
     this.#again = again;
     try {
-      const quote = await send("POST", `${this.path}/quote`, body);
+      const quote = await this.requestQuote(body);
       if (turn === this.#turn) this.#show(label, body, quote);
     } catch (error) {
       if (turn === this.#turn) this.clear(label, previewProblem(error, again));
     }
   }
 
-  /** @param {string} label @param {object} body @param {Api["CounterQuote"]} quote */
+  /** @param {string} label @param {Body} body @param {Api["CounterQuote"]} quote */
   #show(label, body, { difference, due, credit, refund, at_counter, kept, method: paidBy }) {
     const amount = (/** @type {number} */ minor) => money(minor, this.view.tariff);
     /** @param {string} name @param {number} minor @param {string} [look] */
@@ -150,9 +155,9 @@ export class Settlement {
         (due || at_counter) && method.value
           ? { amount: amount(due || at_counter), method: method.selectedOptions[0].text }
           : undefined;
+      const confirmed = { ...body, difference, method: paid && /** @type {Confirmation["method"]} */ (method.value) };
       return {
-        path: this.path,
-        body: { ...body, difference, method: paid && method.value },
+        write: (reason, key) => this.commit({ ...confirmed, reason }, key),
         instruction: paid && t(due ? "refund.done.take" : "refund.done.back", paid),
       };
     };
@@ -163,7 +168,7 @@ export class Settlement {
     if (this.#sent?.key !== key) this.#sent = this.#request && { key, ...this.#request() };
     if (!this.#sent) throw new Error(t("refund.select"));
     try {
-      return await send("POST", this.#sent.path, { ...this.#sent.body, reason }, key);
+      return await this.#sent.write(reason, key);
     } catch (error) {
       if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason))
         this.onrefused();

@@ -3,24 +3,31 @@
 import { newKey, send } from "../api.js";
 import { isUnknown, ofRetry } from "../ask.js";
 
+/** @typedef {{method?: "POST", tail?: "/counter/orders", body: Api["CounterOrderInput"]}} SaleRequest */
+/** @typedef {{method: "PUT", tail: `/holds/${string}/reservation`, body: Api["ReserveInput"]}} ReservationRequest */
+/** @typedef {{order: Api["PrintedOrder"], body: SaleRequest["body"]} | {order: null, body: Api["ReserveInput"]}} Outcome */
+/** @typedef {Api["CounterHoldInput"]["lines"][number]} Line */
 /** @typedef {{section: number, seat: number, type: string}} Place */
-/** @typedef {{places: Place[], more?: object[], codes: string[], complimentary: boolean}} Contents `more` are lines whose seats the sale finds. */
+/** @typedef {{places: Place[], more?: Line[], codes: string[], complimentary: boolean}} Contents `more` are lines whose seats the sale finds. */
 
 /** Returns whether a sale or reservation was sent from this tab and has no certain answer. @param {string} path The event. */
 export const isPending = (path) => sessionStorage.getItem(path) !== null;
 
 /** Notes a write in the tab, sends it, and forgets it once its outcome is certain. If one is noted already, as after a
  * reload, that one is repeated under its key and so happens once.
- * @param {string} path @param {{method: string, tail: string, body: object}} [write]
- * @returns {Promise<{order: Api["PrintedOrder"] | null, body: {name: string, total?: number, tendered?: number}}>} A reservation has no order. */
+ * @param {Http.EventPath} path @param {SaleRequest | ReservationRequest} [write] @returns {Promise<Outcome>} A reservation has no order. */
 export async function settle(path, write) {
   const isRetry = isPending(path);
   if (!isRetry) sessionStorage.setItem(path, JSON.stringify({ ...write, key: newKey() }));
-  const { method = "POST", tail = "/counter/orders", body, key } = JSON.parse(sessionStorage.getItem(path) ?? "");
+  /** @type {(SaleRequest | ReservationRequest) & {key: string}} */
+  const { method, tail, body, key } = JSON.parse(sessionStorage.getItem(path) ?? "");
   try {
-    const order = await send(method, path + tail, body, key);
+    const outcome =
+      method === "PUT"
+        ? { order: await send(method, `${path}${tail}`, body, key), body }
+        : { order: await send("POST", `${path}/counter/orders`, body, key), body };
     sessionStorage.removeItem(path);
-    return { order, body };
+    return outcome;
   } catch (failure) {
     const error = isRetry ? ofRetry(failure) : failure;
     if (!isUnknown(error)) sessionStorage.removeItem(path);
@@ -63,7 +70,7 @@ export class Cart {
     return this.#inTurn(() => this.#hold({ ...this.contents, ...edit(this.contents.places) }));
   }
 
-  /** Replaces the contents with seats that the sale finds. @param {object} line */
+  /** Replaces the contents with seats that the sale finds. @param {Line} line */
   fill(line) {
     return this.#inTurn(async () => {
       // Otherwise a reservation would be overwritten, or house seats would count as available.
@@ -97,16 +104,18 @@ export class Cart {
 
   /** @param {Contents} wanted */
   async #hold({ places, more = [], codes, complimentary }) {
-    /** @type {Map<string, any>} Places of one type share a line, because a hold has few of them. */
+    /** @type {Map<string, Line>} Places of one type share a line, because a hold has few of them. */
     const lines = new Map();
     for (const { section, seat, type } of places) {
       const isStanding = this.hall.standing[section];
       const key = `${isStanding ? section : ""} ${type}`;
+      /** @type {Line} */
       const line = lines.get(key) ?? { ticket_type: type, ...(isStanding ? { section, quantity: 0 } : { seats: [] }) };
-      if (isStanding) line.quantity++;
-      else line.seats.push({ section, seat });
+      if (isStanding) line.quantity = (line.quantity ?? 0) + 1;
+      else line.seats?.push({ section, seat });
       lines.set(key, line);
     }
+    /** @satisfies {Api["CounterHoldInput"]} */
     const body = {
       lines: [...lines.values(), ...more],
       codes,

@@ -28,7 +28,7 @@ function usualDeadline({ event }) {
 }
 
 /** @param {Page} page @param {string} title @param {{name?: string, email?: string, phone?: string, until?: string}} known
- * @param {(body: object, key: string) => Promise<unknown>} write */
+ * @param {(body: Api["ReserveInput"], key: string) => Promise<unknown>} write */
 export function askReservation(page, title, known, write, confirm = title) {
   ask(
     title,
@@ -48,7 +48,7 @@ export function askReservation(page, title, known, write, confirm = title) {
         t("reserve.until.hint"),
       ),
     ],
-    (given, key) => write({ ...given, until: momentOf(given.until, page.zone) }, key),
+    ({ name, phone, email, until }, key) => write({ name, phone, email, until: momentOf(until, page.zone) }, key),
     submit(confirm),
   );
 }
@@ -101,7 +101,7 @@ export function reservations(page, cart, collect) {
       phone,
       cart: { hold_id, places, price, deadline },
     } = reservation;
-    const [name, path] = [nameOf(reservation), `${page.path}/holds/${hold_id}`];
+    const [name, path] = [nameOf(reservation), /** @type {const} */ (`${page.path}/holds/${hold_id}`)];
     const changed = () => (cart.held?.hold_id === hold_id && cart.reset(), refresh());
     const edit = () =>
       askReservation(

@@ -15,8 +15,8 @@ export function nextCustomer(page) {
   page.reload();
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {{total?: number, tendered?: number}} paid */
-export function sold(page, tariff, order, { total = 0, tendered }) {
+/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {Api["CounterOrderInput"]} paid */
+export function sold(page, tariff, order, { total, tendered }) {
   const { order_id, price } = order;
   const next = button(t("sell.next"), () => nextCustomer(page), "primary");
   next.dataset.focus = "";
@@ -26,12 +26,12 @@ export function sold(page, tariff, order, { total = 0, tendered }) {
   const element = card(
     t("sell.sold", { number: String(order.number) }) + (price ? ` · ${money(price.total, price)}` : ""),
     price &&
-      tendered !== undefined &&
+      tendered != null &&
       h(
         "div",
         { class: "inset unprinted", role: "status" },
         line(t("sell.tendered"), money(tendered, price)),
-        line(t("sell.change"), money(tendered - total, price), "sell-change"),
+        line(t("sell.change"), money(tendered - (total ?? 0), price), "sell-change"),
       ),
     h(
       "div",

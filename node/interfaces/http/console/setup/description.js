@@ -28,9 +28,8 @@ export function describe(page, performances) {
     field(t("describe.picture"), file, t("describe.picture.hint")),
   ];
 
-  /** @param {string} path @param {string} name @param {string} [upload] */
+  /** @param {Http.EventPath} path @param {string} name @param {string} [upload] */
   async function save(path, name, upload) {
-    /** @type {Api["Listing"]} */
     const listing = await get(`${path}/listing`);
     areas.forEach(({ value, defaultValue }, at) => {
       if (value !== defaultValue) listing.texts[tags[at]] = { ...listing.texts[tags[at]], description: value };

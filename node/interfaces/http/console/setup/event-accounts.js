@@ -12,13 +12,11 @@ const accountsLink = (organiser) => `#/payment-accounts?${new URLSearchParams({ 
 
 /** @param {Page} page @param {import("./performances.js").Performance[]} performances */
 export async function chooseAccounts(page, performances) {
-  /** @type {Api["EventAccounts"]} */
   const { organiser, accounts, available, is_bound } = await get(
     `${pathOf(performances[0])}/payment-accounts`,
     page.signal,
   );
   if (!available.length) return void (location.hash = accountsLink(organiser));
-  /** @type {Api["PaymentAccounts"]} */
   const own = await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, page.signal);
   const titles = new Map(own.accounts.map((one) => [one.name, titleOf(one)]));
   const names = [...new Set([...accounts, ...available])];

@@ -30,7 +30,6 @@ function explain(error) {
 
 /** @param {import("../pages/settings.js").Settings} settings */
 export async function mailServerForm({ page, query, saved }) {
-  /** @type {Api["MailSettings"]} */
   const { server, is_sending } = await get(`/v1/mail-server${query}`, page.signal);
   const port = h("input", {
     name: "port",
@@ -100,8 +99,16 @@ export async function mailServerForm({ page, query, saved }) {
       ),
     ],
     [submit(t("smtp.save")), server && button(t("smtp.remove"), remove, "ghost danger")],
-    async ({ to, ...given }, key) => {
-      const settings = { ...given, port: Number(given.port) };
+    async ({ to, host, port, security, username, password, sender }, key) => {
+      /** @type {Api["MailServerInput"]} */
+      const settings = {
+        host,
+        port: Number(port),
+        security: /** @type {Api["MailServerInput"]["security"]} */ (security),
+        username,
+        password,
+        sender,
+      };
       await send("POST", `/v1/mail-server/test${query}`, { server: settings, to, language }, stepKey(key, 1)).catch(
         explain,
       );

@@ -10,7 +10,6 @@ export const rememberOrganiser = (name) => localStorage.setItem(STORED, name.tri
 /** Returns the session's organiser, or else those of all events, the newest first. @param {Api["Session"]} session @param {AbortSignal} [signal] */
 export async function organisers(session, signal) {
   if (session.organiser) return [session.organiser];
-  /** @type {Api["EventList"]} */
   const { events } = await get("/v1/events", signal);
   const names = events
     .sort((a, b) => b.event_id - a.event_id)

@@ -59,7 +59,7 @@ const WEBHOOK_EVENTS = {
 };
 
 /** @param {string} name */
-export const pathOf = (name) => `/v1/payment-accounts/${name}`;
+export const pathOf = (name) => /** @type {const} */ (`/v1/payment-accounts/${name}`);
 
 /** @param {string} kind */
 export const isConnect = (kind) => kind.startsWith("stripe_");
@@ -187,7 +187,7 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     fill(outcome);
     showWebhook();
   }
-  /** @param {Record<string, string>} given */
+  /** @param {Record<string, string>} given @returns {Api["PaymentAccountFormInput"]} */
   const body = (given) => ({
     organiser: kind.value === "stripe_platform" ? "" : organiser,
     kind: kind.value,

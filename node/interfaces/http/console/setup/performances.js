@@ -9,7 +9,7 @@ import { detail, t } from "../text.js";
 /** @typedef {{published?: boolean, state?: "open" | "paused" | "closed", leave_test_mode?: boolean}} Change */
 
 /** @param {{event_id: number}} event */
-export const pathOf = ({ event_id }) => `/v1/events/${event_id}`;
+export const pathOf = ({ event_id }) => /** @type {const} */ (`/v1/events/${event_id}`);
 
 /** @param {Performance} performance */
 export const isUpcoming = ({ phase }) => phase !== "closed" && phase !== "cancelled";
@@ -22,12 +22,12 @@ export const isScheduled = ({ phase, sale_opens_at }) =>
 export async function ofSeries(seriesId, signal) {
   /** @type {Api["CatalogueEvent"][]} */
   const all = [];
-  for (let page = ""; page != null;) {
+  for (let page = ""; ;) {
     const found = await get(`/v1/catalogue?series=${encodeURIComponent(seriesId)}&page_size=1000&page=${page}`, signal);
     all.push(...found.events);
+    if (found.next_page == null) return all;
     page = found.next_page;
   }
-  return all;
 }
 
 /** Returns the page's event as a performance. @param {Page} page @returns {Performance} */
@@ -41,21 +41,20 @@ export const ofPage = ({ event, listing }) => ({
 });
 
 /** Repeats a request on a series until it has reached every performance. Returns its notes.
- * @param {string} method @param {{event_id: number}} event @param {(pending: unknown[] | null) => unknown} body */
-async function complete(method, event, body) {
+ * @param {(pending: number[] | null) => Promise<Api["SeriesResult"]>} request */
+async function complete(request) {
   /** @type {Set<string>} */
   const notes = new Set();
-  /** @type {unknown[] | null} */
+  /** @type {number[] | null} */
   let pending = null;
   for (;;) {
-    /** @type {Api["SeriesResult"]} */
-    const { performances, warnings } = await send(method, `${pathOf(event)}/series`, body(pending));
+    const { performances, warnings } = await request(pending);
     // The notes of a copy repeat the warnings about the original's files.
     for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))])
       notes.add(note);
     const failure = performances.find(({ error }) => error)?.error;
     if (failure) throw Object.assign(new Problem(failure), { isPartial: true });
-    pending = performances.filter(({ outcome }) => outcome === "pending").map(({ event_id }) => event_id);
+    pending = performances.filter(({ outcome }) => outcome === "pending").map(({ event_id }) => Number(event_id));
     if (!pending.length) return [...notes];
     notify(t("series.remaining", { count: pending.length }));
   }
@@ -63,13 +62,12 @@ async function complete(method, event, body) {
 
 /** Copies an event to start times by the venue's clocks. @param {{event_id: number}} original @param {string[]} dates */
 export const addDates = (original, dates, fixed_sale_dates = false) =>
-  complete("POST", original, () => ({ dates, fixed_sale_dates }));
+  complete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
 
 /** @param {Performance} performance @param {Change} change @returns {Promise<string[]>} */
 async function changeOne(performance, { published, state, leave_test_mode }) {
   const path = pathOf(performance);
   if (leave_test_mode) return (await send("POST", `${path}/leave-test-mode`)).warnings;
-  /** @type {[Api["EventSummary"], Api["Listing"]]} */
   const [{ phase }, listing] = await Promise.all([get(path), get(`${path}/listing`)]);
   if (state === "open" && phase !== "open" && !isScheduled(performance))
     await send("POST", `${path}/${phase === "paused" ? "resume" : "open"}`);
@@ -96,10 +94,12 @@ export async function changeAll(page, performances, change) {
   const [first] = performances;
   showNotes(
     first.series_id
-      ? await complete("PATCH", first, (pending) => ({
-          ...change,
-          only: { events: pending ?? performances.map(({ event_id }) => event_id) },
-        }))
+      ? await complete((pending) =>
+          send("PATCH", `${pathOf(first)}/series`, {
+            ...change,
+            only: { events: pending ?? performances.map(({ event_id }) => event_id) },
+          }),
+        )
       : await changeOne(first, change),
   );
   notify(t("saved"));

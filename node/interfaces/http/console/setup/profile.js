@@ -58,7 +58,7 @@ function translated({ texts }, parts) {
   return [switcher, groups];
 }
 
-/** @param {Settings} settings @param {Child} fields @param {() => Promise<object>} [more] Returns changes that are in no field. */
+/** @param {Settings} settings @param {Child} fields @param {() => Promise<Partial<Api["Profile"]>>} [more] Returns changes that are in no field. */
 function profileForm({ query, saved }, fields, more) {
   const element = form(fields, submit(t("save")), async (given, key) => {
     const profile = { ...(await get(`/v1/profile${query}`)), ...(await more?.()) };
@@ -66,7 +66,7 @@ function profileForm({ query, saved }, fields, more) {
       if (name === "language" || value === initial[name]) continue;
       const [part, tag] = name.split(":");
       if (tag) profile.texts[tag] = { ...profile.texts[tag], [part]: value };
-      else profile[name] = value;
+      else Object.assign(profile, { [name]: value });
     }
     await send("PUT", `/v1/profile${query}`, profile, key);
     dispatchEvent(new Event("branding"));
@@ -79,7 +79,6 @@ function profileForm({ query, saved }, fields, more) {
 /** @param {Settings} settings */
 export async function brandingForm(settings) {
   const { page, query, organiser } = settings;
-  /** @type {Api["Profile"]} */
   const profile = await get(`/v1/profile${query}`, page.signal);
   /** @type {Blob | null | undefined} A new logo, or null to remove the present one. */
   let logo;
@@ -159,7 +158,6 @@ export async function brandingForm(settings) {
 
 /** @param {Settings} settings */
 export async function legalForm(settings) {
-  /** @type {Api["Profile"]} */
   const profile = await get(`/v1/profile${settings.query}`, settings.page.signal);
   /** @param {"email" | "phone" | "website" | "vat_number"} name */
   const line = (name, type = "text") =>

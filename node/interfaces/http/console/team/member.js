@@ -25,7 +25,7 @@ const ANOTHER = " ";
 export const nameOf = ({ name, username }) => name || username;
 
 /** @param {Api["TeamMember"]} member */
-const pathOf = ({ key_id }) => `/v1/team/${encodeURIComponent(key_id)}`;
+const pathOf = ({ key_id }) => /** @type {const} */ (`/v1/team/${encodeURIComponent(key_id)}`);
 
 /** @param {Api["TeamMember"]} member */
 const isStaff = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role));
@@ -168,7 +168,6 @@ export function edit(page, { grantable_roles }, member) {
     t("team.edit", { name: nameOf(member) }),
     fields,
     async (given, key) => {
-      /** @type {Api["TeamMember"]} */
       const changed = await send("PUT", pathOf(member), settings(given, member.until), key);
       if (member.key_id === page.session.key_id) return location.reload();
       // A member who gets a role of the platform has to join again.

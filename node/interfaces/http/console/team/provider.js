@@ -10,7 +10,6 @@ import { t } from "../text.js";
 export async function providerPanel({ session, params, signal, may, reload }, organisers) {
   const organiser = session.organiser ?? params.organiser ?? (organisers.length === 1 ? organisers[0] : "");
   const path = withQuery("/v1/identity-provider", { organiser });
-  /** @type {Api["IdentityProvider"]} */
   const known = await get(path, signal);
   const base = known.console_url ? `${known.console_url}/` : url("/");
   const saved = () => (notify(t("saved")), reload());
@@ -35,7 +34,8 @@ export async function providerPanel({ session, params, signal, may, reload }, or
           known.has_secret ? t("sso.secret.kept") : undefined,
         ),
       ],
-      (given, key) => send("PUT", path, { ...given, client_secret: given.client_secret || undefined }, key).then(saved),
+      ({ name, issuer, client_id, client_secret }, key) =>
+        send("PUT", path, { name, issuer, client_id, client_secret: client_secret || undefined }, key).then(saved),
       submit(t("save")),
     );
   const turnOff = () =>

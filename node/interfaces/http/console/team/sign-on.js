@@ -15,7 +15,6 @@ export const rememberTeam = (organiser) => localStorage.setItem(TEAM, organiser)
 /** @param {string} provider */
 async function begin(provider) {
   const start = { provider, console_url: url("/") };
-  /** @type {Api["SignOnStarted"]} */
   const started = await send("POST", "/v1/sso", start);
   sessionStorage.setItem(
     ATTEMPT,

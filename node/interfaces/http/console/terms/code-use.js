@@ -170,7 +170,7 @@ export function codeUse(draft, dates) {
           ? await forEachDate(dates, (of) => getUnless("NO_PRICES", `${of}/codes`, signal))
           : [await get(`${path}/codes`, signal)];
       if (mine !== turn) return;
-      const rows = summed(reports.filter(Boolean).flatMap((report) => records(report)));
+      const rows = summed(reports.flatMap((report) => (report ? records(report) : [])));
       const show = () => fill(result, useTable(draft, rows, search.value));
       Object.assign(search, { oninput: show, hidden: rows.length <= ROWS_MAX, value: "" });
       element.hidden &&= !rows.length;

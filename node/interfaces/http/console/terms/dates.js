@@ -7,6 +7,7 @@ import { bar, button, check, h, quiet } from "../dom.js";
 import { table } from "../table.js";
 import { language, t, time } from "../text.js";
 
+/** @typedef {NonNullable<Api["ChangeTermsInput"]["on_conflict"]>} OnConflict */
 /** @typedef {Api["EventEntry"]} Entry */
 /**
  * @typedef {object} Findings
@@ -29,7 +30,7 @@ export const isThis = ({ event }, date) => date.event_id === event.event_id;
 const dateName = ({ zone }, { starts_at, name }) => (starts_at ? time(starts_at, zone, "start") : name);
 
 /** Calls `work` with each performance's path, a few at a time, and stops after a failure.
- * @template T @param {Entry[]} dates @param {(path: string, date: Entry) => Promise<T>} work */
+ * @template T @param {Entry[]} dates @param {(path: Http.EventPath, date: Entry) => Promise<T>} work */
 export async function forEachDate(dates, work) {
   const results = [];
   for (let first = 0; first < dates.length; first += CALLS_MAX) {
@@ -41,7 +42,7 @@ export async function forEachDate(dates, work) {
 }
 
 /** Asks a question. Resolves to the chosen answer, or to "" if the user cancels.
- * @param {string} title @param {Child} content @param {string[][]} answers Value, label and look. @returns {Promise<string>} */
+ * @template {string} T @param {string} title @param {Child} content @param {[value: T, label: string, className?: string][]} answers @returns {Promise<T | "">} */
 export const decide = (title, content, answers) =>
   new Promise((resolve) => {
     const buttons = bar();
@@ -82,6 +83,7 @@ function review(page, found) {
     t("terms.conflict.saved"),
     t("terms.conflict.yours"),
   ];
+  /** @type {[OnConflict, string, string?][]} */
   const answers = conflicts.length
     ? [
         ["keep", t("terms.conflict.keep"), "primary"],
@@ -106,8 +108,8 @@ function review(page, found) {
 }
 
 /** Resolves to whether the page's own performance has nothing left to save. `write` must be safe to repeat.
- * @param {Page} page @param {Entry[]} dates @param {(path: string, date: Entry) => Promise<Findings>} inspect
- * @param {(path: string, date: Entry, onConflict: string) => Promise<unknown>} write */
+ * @param {Page} page @param {Entry[]} dates @param {(path: Http.EventPath, date: Entry) => Promise<Findings>} inspect
+ * @param {(path: Http.EventPath, date: Entry, onConflict: OnConflict) => Promise<unknown>} write */
 export async function saveDates(page, dates, inspect, write) {
   const all = await forEachDate(dates, async (path, date) => ({ date, ...(await inspect(path, date)) }));
   const found = all.filter(({ date, cancelled }) => !cancelled || isThis(page, date));

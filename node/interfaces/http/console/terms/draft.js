@@ -82,11 +82,11 @@ export class Draft extends EventTarget {
     return Object.keys(this.edits()).length > 0;
   }
 
-  /** Returns the edited parts, or all of them, as the API takes them. @returns {Row} */
+  /** Returns the edited parts, or all of them, as the API takes them. */
   edits(isWhole = false) {
     /** @param {string} part */
     const isEdited = (part) => !isSame(this.values[part], this.initial[part]);
-    /** @type {Row} */
+    /** @type {Api["ChangeTermsInput"]} */
     const edits =
       isWhole || isEdited("window") ? { window: { base: this.saved.window, values: this.values.window } } : {};
     for (const part of FILES) {

@@ -225,7 +225,6 @@ class Editor {
 
 /** @param {Page} page */
 export async function termsEditor(page) {
-  /** @type {[Api["SaleTerms"], Api["EventEntry"][]]} */
   const [saved, dates] = await Promise.all([get(`${page.path}/terms`, page.signal), datesOf(page)]);
   const draft = new Draft(page, saved, firstPrices(page, saved.categories));
   const editor = new Editor(draft, dates);

@@ -10,7 +10,6 @@ import { pathKey } from "./fields.js";
 
 /** @param {Page} page @param {(text: string) => void} load */
 async function chooseVersion({ path }, load) {
-  /** @type {Api["Prices"]} */
   const { version: latest } = await get(`${path}/prices`);
   const versions = Array.from({ length: latest }, (_, at) => [
     latest - at,

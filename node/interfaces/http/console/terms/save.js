@@ -34,10 +34,10 @@ function settingName(draft, [, table, ...keys]) {
 export async function saveDraft(draft, dates, { replace, relative }) {
   const { page } = draft;
   const [edits, whole] = structuredClone([draft.edits(), draft.edits(true)]);
-  /** @param {Api["EventEntry"]} date @param {string} [on_conflict] */
+  /** @param {Api["EventEntry"]} date @param {Api["ChangeTermsInput"]["on_conflict"]} [on_conflict] @returns {Api["ChangeTermsInput"]} */
   function body(date, on_conflict) {
     if (isThis(page, date)) return { ...edits, on_conflict };
-    const change = replace ? { ...whole, on_conflict: "replace" } : { ...edits, on_conflict };
+    const change = replace ? { ...whole, on_conflict: /** @type {const} */ ("replace") } : { ...edits, on_conflict };
     return { ...change, written_for: page.event.starts_at, fixed_sale_dates: !relative };
   }
   /** @type {Set<string>} */
@@ -46,7 +46,6 @@ export async function saveDraft(draft, dates, { replace, relative }) {
     page,
     dates,
     async (path, date) => {
-      /** @type {Api["TermsCheck"]} */
       const { errors, conflicts, cancelled } = await send("POST", `${path}/terms/check`, body(date));
       return {
         cancelled,
@@ -55,7 +54,6 @@ export async function saveDraft(draft, dates, { replace, relative }) {
       };
     },
     async (path, date, onConflict) => {
-      /** @type {Api["TermsSaved"]} */
       const saved = await send("PATCH", `${path}/terms`, body(date, onConflict));
       for (const warning of saved.warnings) warnings.add(warning.replace(/^(price list|policy), line \d+: /, ""));
     },

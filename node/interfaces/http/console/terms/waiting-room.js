@@ -21,11 +21,9 @@ const CHANGEABLE = Object.entries({
 });
 const LOBBY_MS = 1800000;
 
-/** @param {string} path @param {string} zone */
+/** @param {Http.EventPath} path @param {string} zone */
 async function read(path, zone) {
-  /** @type {Api["EventSummary"]} */
   const event = await get(path);
-  /** @type {Api["Queue"] | null} */
   const queue = event.has_waiting_room ? await get(`${path}/queue`) : null;
   /** @type {Settings | null} */
   const settings = queue && {
@@ -39,7 +37,7 @@ async function read(path, zone) {
   return { event, queue, settings };
 }
 
-/** @param {string} path @param {string} zone @param {Awaited<ReturnType<typeof read>>} room @param {Settings} given */
+/** @param {Http.EventPath} path @param {string} zone @param {Awaited<ReturnType<typeof read>>} room @param {Settings} given */
 async function write(path, zone, { queue, settings }, given) {
   const times = { lobby_at: momentOf(given.lobby, zone), opens_at: momentOf(given.opens, zone) };
   const [per_minute, high_demand] = [Number(given.pace) || null, Boolean(given.high_demand)];
@@ -54,12 +52,11 @@ async function write(path, zone, { queue, settings }, given) {
   }
   const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
   const calls = [
-    { keys: ["lobby", "opens"], tail: "/times", body: times },
-    { keys: ["pace"], tail: "", body: { paused, closed, at_the_desk, hold_ms, per_minute } },
-    { keys: ["high_demand"], tail: "/options", body: { high_demand } },
+    { keys: ["lobby", "opens"], call: () => send("PUT", `${path}/queue/times`, times) },
+    { keys: ["pace"], call: () => send("PUT", `${path}/queue`, { paused, closed, at_the_desk, hold_ms, per_minute }) },
+    { keys: ["high_demand"], call: () => send("PUT", `${path}/queue/options`, { high_demand }) },
   ].filter(({ keys }) => keys.some((key) => given[key] !== settings[key]));
-  for (const [at, { tail, body }] of calls.entries())
-    await send("PUT", `${path}/queue${tail}`, body).catch(at ? partly : null);
+  for (const [at, { call }] of calls.entries()) await call().catch(at ? partly : null);
 }
 
 /** @param {Page} page @param {Api["EventEntry"][]} dates @param {Settings | null} base @param {Settings} given */

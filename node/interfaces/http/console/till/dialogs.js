@@ -30,7 +30,6 @@ export const differenceBadge = (difference, of) =>
  * @param {Page} page @returns {Promise<(Currency & {test_mode: boolean})[]>} */
 async function kindsOfMoney(page) {
   if (page.event) return [{ ...(await get(`${page.path}/tariff`)), test_mode: page.event.test_mode }];
-  /** @type {Api["CataloguePage"]} */
   const { events } = await get("/v1/catalogue");
   return events.flatMap(({ prices, test_mode }) => (prices ? [{ ...prices, test_mode }] : []));
 }
@@ -95,7 +94,7 @@ export const moveCash = (page, session) =>
 
 /** @param {Page} page @param {Api["TillSession"]} session */
 export async function closeTill(page, session) {
-  const [path, href] = [`/v1/tills/${session.till_id}`, `#/till/${session.till_id}`];
+  const [path, href] = [/** @type {const} */ (`/v1/tills/${session.till_id}`), `#/till/${session.till_id}`];
   let expected = 0;
   const warning = h("div", { class: "stack" });
   const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: compare });
@@ -110,7 +109,6 @@ export async function closeTill(page, session) {
     );
   }
   async function refresh() {
-    /** @type {Api["TillReport"]} */
     const report = await get(path);
     expected = report.expected;
     warning.hidden = report.unavailable.length === 0;
@@ -131,6 +129,7 @@ export async function closeTill(page, session) {
       quiet(t("till.close.hint")),
     ],
     async ({ counted, note, allow_incomplete }, key) => {
+      /** @type {Api["CloseTillInput"]} */
       const closing = {
         counted: amountOf(counted, session),
         expected,

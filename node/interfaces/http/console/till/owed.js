@@ -22,7 +22,7 @@ function ofEvent(page, owed, words) {
     words.every((word) => folded(`#${number} ${name}`).includes(word)),
   );
   const rows = found.slice(0, ROWS_SHOWN).map(({ order_id, number, name, method, amount }) => {
-    const order = `events/${event.event_id}/orders/${order_id}`;
+    const order = /** @type {const} */ (`events/${event.event_id}/orders/${order_id}`);
     return [
       link(`#${number}`, `#/${order}`),
       name,
@@ -51,7 +51,6 @@ function ofEvent(page, owed, words) {
 
 /** @param {Page} page */
 export async function owedPanel(page) {
-  /** @type {Api["RefundsOwed"]} */
   const { events, unavailable } = await get("/v1/refunds-owed", page.signal);
   if (events.length === 0)
     return panel({ title: t("till.owed") }, incomplete(unavailable) || empty("check", t("till.owed.none")));

@@ -41,9 +41,8 @@ export function tillNotice(page, isTest = page.event?.test_mode) {
 }
 
 /** Asks how a refund is paid, with the amount that is owed right now.
- * @param {Page} page @param {string} path The order's path. @param {import("./dialogs.js").Currency} of @param {boolean} isTest */
+ * @param {Page} page @param {Http.OrderPath} path The order's path. @param {import("./dialogs.js").Currency} of @param {boolean} isTest */
 export async function payOut(page, path, of, isTest) {
-  /** @type {Api["RefundOwed"]} */
   const { amount, method, number } = await get(`${path}/payout`);
   if (amount === 0) return page.reload().then(() => notify(t("till.payout.already")));
   const shown = { amount: money(amount, of), number: String(number) };
@@ -56,7 +55,7 @@ export async function payOut(page, path, of, isTest) {
       tillNotice(page, isTest),
     ],
     async (given, key) => {
-      await send("POST", `${path}/payout`, { amount, method: given.method }, key);
+      await send("POST", `${path}/payout`, { amount, method: /** @type {typeof method} */ (given.method) }, key);
       notify(t("till.payout.done", shown));
       await page.reload();
     },
@@ -64,7 +63,7 @@ export async function payOut(page, path, of, isTest) {
   );
 }
 
-/** Shows the refund that an order's buyer has yet to collect. @param {{page: Page, path: string, order: Api["Case"], tariff: Api["Tariff"]}} view */
+/** Shows the refund that an order's buyer has yet to collect. @param {OrderView} view */
 export function refundOwed({ page, path, order, tariff }) {
   if (!order.refund_owed) return null;
   const amount = money(order.refund_owed, tariff);
