@@ -4,7 +4,7 @@
 #     --web.external-url=http://HOST:9090
 #
 # Alerts and dashboards need the job name `onsale` and a scrape interval of at most 15 seconds. Runbook links start
-# with the external URL, so browsers must be able to reach it. See docs/how-to/monitoring.md.
+# with the external URL, so browsers must be able to reach it. See docs/operator/monitoring.md.
 global:
   scrape_interval: 5s
   evaluation_interval: 15s

@@ -1,4 +1,4 @@
-# Adds the shop to compose.yaml. See docs/how-to/shop-deployment.md.
+# Adds the shop to compose.yaml. See docs/operator/deploy.md.
 services:
   shop:
     image: onsale:0.4.0

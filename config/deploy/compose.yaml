@@ -1,4 +1,4 @@
-# Three nodes, Prometheus and Grafana on one machine. See docs/how-to/deploy.md.
+# Three nodes, Prometheus and Grafana on one machine. See docs/operator/deploy.md.
 name: onsale
 
 x-confined: &confined

@@ -1,4 +1,4 @@
-# Restores node 1's volume while the StatefulSet is scaled to 0. See docs/how-to/backup-and-restore.md.
+# Restores node 1's volume while the StatefulSet is scaled to 0. See docs/operator/backup-and-restore.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,4 @@
-# Shop instances for the nodes of kubernetes.yaml. See docs/how-to/shop-deployment.md. First create their Secret:
+# Shop instances for the nodes of kubernetes.yaml. See docs/operator/deploy.md. First create their Secret:
 #
 #   kubectl -n onsale create secret generic shop --from-file=key --from-file=secrets --from-file=nodes.pem
 #

@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes 1.31 or later. See docs/how-to/deploy.md.
+# Three nodes on Kubernetes 1.31 or later. See docs/operator/deploy.md.
 apiVersion: v1
 kind: Namespace
 metadata:
