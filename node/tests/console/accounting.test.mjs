@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
+import { read } from "../support/node.mjs";
 import { figure, go, inspect, press, rig, tab } from "./browser.mjs";
-import { read } from "./node.mjs";
 
 const prices = (currency) => `currency = "${currency}"
 tax = 7

@@ -2,16 +2,13 @@
 // another host fails the test in which it happens.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, before } from "node:test";
 
-import { Node, PATIENCE_MS, read } from "./node.mjs";
-
-/** Loads a package of `node/interfaces/package.json`. */
-export const require = createRequire(new URL("../../interfaces/", import.meta.url));
+import { launch, require } from "../support/chromium.mjs";
+import { Node, read } from "../support/node.mjs";
+import { PATIENCE_MS } from "../support/program.mjs";
 
 export const rig = {};
 
@@ -31,14 +28,6 @@ export const texts = (language) =>
     {},
     ...files(`node/interfaces/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))),
   );
-
-/** Starts Chromium, with more flags if given. */
-export function launch(...flags) {
-  const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-  // No name resolves, so the browser's own services reach nobody either.
-  const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-  return require("playwright-core").chromium.launch({ executablePath, args: [...args, ...flags] });
-}
 
 before(async () => {
   rig.browser = await launch();

@@ -7,10 +7,12 @@ import { resolve } from "node:path";
 import { after, test } from "node:test";
 
 import { decode } from "../../interfaces/http/console/camera/decode.js";
-import { go, inspect, launch, picture, press, rig, tab, texts } from "./browser.mjs";
+import { launch } from "../support/chromium.mjs";
+import { each } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
+import { go, inspect, picture, press, rig, tab, texts } from "./browser.mjs";
 import { film, SCENES, toRgba, toVideo } from "./camera/scene.mjs";
 import { offline, online, pair } from "./door.mjs";
-import { each, until } from "./node.mjs";
 
 const VIDEO = resolve(process.env.PICTURES, "camera.y4m");
 const PHONE = { width: 390, height: 840 };

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
 import { figure, go, inspect, press, rig, tab } from "./browser.mjs";
 import { openDoor, scan } from "./door.mjs";
-import { until } from "./node.mjs";
 
 async function start(t, role) {
   const id = await rig.node.theatre("Tosca");

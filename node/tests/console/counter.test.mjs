@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
 import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
-import { until } from "./node.mjs";
 
 const seats = async (id) => (await rig.node.call("GET", `/v1/events/${id}`)).seats;
 const inDays = (days) => new Date(Date.now() + days * 86_400_000).toISOString();

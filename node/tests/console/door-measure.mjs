@@ -10,9 +10,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { each, stadium } from "../support/node.mjs";
 import { rig, tab } from "./browser.mjs";
 import { contact, offline, online, pair } from "./door.mjs";
-import { each, stadium } from "./node.mjs";
 
 const [TICKETS, SCANNED, IMPORT_ROWS] = [Number(process.argv[2] ?? 80000), 200, 10000];
 

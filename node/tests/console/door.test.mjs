@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 
+import { Node } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 import { inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, openDoor, pair, phone, scan, verdictOf } from "./door.mjs";
-import { Node, until } from "./node.mjs";
 
 const HOUR_MS = 3600000;
 const inHours = (hours) => new Date(Date.now() + hours * HOUR_MS).toISOString().replace(/\.\d+/, "");
@@ -75,7 +76,7 @@ test("a phone scans for an hour while the node is down, survives a reload, and u
   await press(page, "Close");
   await match.waitFor({ state: "detached" });
 
-  node.run();
+  await node.start();
   await until("the node is back", () => report(id, node).catch(() => undefined));
   await online(page);
   const { entered, conflicts } = await report(id, node);

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { read } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
 import { contact, offline, online, phone, scan } from "./door.mjs";
-import { read, until } from "./node.mjs";
 
 const PRICES =
   'currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { "Stalls front" = "47.30", Stalls = 35, Boxes = 30, Balcony = "19.95" }';

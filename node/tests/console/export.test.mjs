@@ -48,7 +48,7 @@ test("a spreadsheet has the screen's rows, with umlauts, Chinese, zeros, dates, 
       page.getByRole("link", { name: `Orders ${format}` }).click(),
     ]);
     assert.match(download.suggestedFilename(), /^orders-\d{4}-\d\d-\d\d\./);
-    await download.saveAs(join(rig.node.folder, `orders.${format.toLowerCase()}`));
+    await download.saveAs(join(rig.node.directory, `orders.${format.toLowerCase()}`));
   }
 
   const cells = opened("orders.xlsx");

@@ -1,10 +1,10 @@
 // What all pages share: navigation, branding, lists, translated errors, and addresses under a path prefix.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer, request } from "node:http";
+import { request } from "node:http";
 import { test } from "node:test";
 
+import { httpServer } from "../support/http.mjs";
 import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
 
 const PHONE = { viewport: { width: 390, height: 844 } };
@@ -122,17 +122,15 @@ test("dates, errors and the scanner are in Chinese", async (t) => {
 });
 
 test("the console and the scanner work under a path prefix", async (t) => {
-  const proxy = createServer((incoming, outgoing) => {
+  const proxy = await httpServer(t, (incoming, outgoing) => {
     const { method, headers } = incoming;
     const forwarded = request(rig.node.url + incoming.url.replace(/^\/office/, ""), { method, headers }, (response) =>
       response.pipe(outgoing.writeHead(response.statusCode, response.headers)),
     );
     incoming.pipe(forwarded).on("error", () => outgoing.destroy());
-  }).listen(0, "127.0.0.1");
-  await once(proxy, "listening");
-  t.after(() => proxy.close().closeAllConnections());
+  });
   // The tab fails the test if it requests anything outside this URL.
-  const url = `http://127.0.0.1:${proxy.address().port}/office`;
+  const url = `${proxy}/office`;
   const [page, id] = [await tab(t, { node: { url, key: rig.node.key } }), await rig.node.theatre("Otello")];
   await rig.node.sell(id, 1, { mail: "ada@example.org" });
   await go(page, `#/events/${id}`);

@@ -9,8 +9,8 @@ import { add } from "../../interfaces/http/console/hall/arrange.js";
 import { newArea, newRows, newTable } from "../../interfaces/http/console/hall/drawing.js";
 import { TEMPLATES } from "../../interfaces/http/console/hall/templates.js";
 import { toPlan } from "../../interfaces/http/console/hall/to-plan.js";
+import { read } from "../support/node.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { read } from "./node.mjs";
 
 let organiser;
 

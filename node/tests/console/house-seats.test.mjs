@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
+import { until } from "../support/program.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { until } from "./node.mjs";
 
 const SKETCH = `[[section]]
 name = "Balcony"

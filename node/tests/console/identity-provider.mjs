@@ -1,20 +1,17 @@
 // The npm package `oidc-provider` on loopback, with a sign-in page that has one link for each account.
 
 import { generateKeyPairSync } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
 
-import { require } from "./browser.mjs";
+import { require } from "../support/chromium.mjs";
+import { httpServer } from "../support/http.mjs";
 
 /** The secret has characters that must be escaped in Basic authentication. */
 export const CLIENT = { client_id: "console", client_secret: "s3cret+/=:% &~" };
 
 /** Reserves the issuer's URL. `serve` then starts the provider for a console, with the claims of accounts by subject. */
 export async function identityProvider(test) {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  test.after(() => server.close().closeAllConnections());
-  const issuer = `http://127.0.0.1:${server.address().port}`;
+  let onRequest;
+  const issuer = await httpServer(test, (request, response) => onRequest(request, response));
 
   function serve(consoleUrl, accounts, algorithm) {
     const { privateKey } =
@@ -34,7 +31,7 @@ export async function identityProvider(test) {
       ttl: { AccessToken: 300, IdToken: 300, Grant: 600, Interaction: 600, Session: 600 },
     });
     const handle = provider.callback();
-    server.on("request", async (request, response) => {
+    onRequest = async (request, response) => {
       if (!request.url.startsWith("/interaction/")) return handle(request, response);
       const accountId = request.url.split("?")[1];
       if (!accountId)
@@ -48,7 +45,7 @@ export async function identityProvider(test) {
         login: { accountId },
         consent: { grantId: await grant.save() },
       });
-    });
+    };
   }
   return { issuer, serve };
 }

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Node, each } from "./node.mjs";
+import { each, Node } from "../support/node.mjs";
 
 const [rows, kinds] = [Number(process.argv[2] ?? 50000), process.argv.slice(3)];
 const PRICES = `currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { All = 50 }

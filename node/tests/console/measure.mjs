@@ -2,14 +2,14 @@
 // Each figure is the median of three. `check browser` installs what it needs. Run it with a release build:
 //   ONSALE=PROGRAM node node/tests/console/measure.mjs
 
-import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
-import { createRequire } from "node:module";
 
-import { Node, each, read, stadium, until } from "./node.mjs";
+import { launch } from "../support/chromium.mjs";
+import { each, Node, read, stadium } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 
 const [EVENTS, STADIUMS, ORDERS, AT_ONCE] = [1000, Number(process.env.STADIUMS ?? 10), 100000, 2000];
 
@@ -35,7 +35,7 @@ function newKey() {
 
 /** Sells each seat of a stadium to a buyer of its own. The same buyers come to all stadiums. */
 async function sellOut(event, partnerKey) {
-  const connection = connect(node.partners);
+  const connection = connect(`http://${node.partners}`);
   const path = "/onsale.channel.v1.SessionService/Session";
   const stream = connection
     .request({
@@ -119,11 +119,7 @@ for (const report of ["sales", "prices", "heat"]) await get(`/v1/events/${event}
 for (const format of ["xlsx", "csv", "ndjson"]) await get(`/v1/reports/orders?format=${format}`);
 await get("/v1/reports/returning-buyers");
 
-const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-const browser = await createRequire(new URL("../../interfaces/", import.meta.url))("playwright-core").chromium.launch({
-  executablePath,
-  args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
-});
+const browser = await launch();
 const page = await browser.newPage({ extraHTTPHeaders: { authorization: `Bearer ${node.key}` } });
 await page.goto(`${node.url}/#/api`);
 await page.waitForSelector(".call");

@@ -5,9 +5,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
+import { smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, rig, tab, texts } from "./browser.mjs";
-import { until } from "./node.mjs";
-import { smtpServer } from "./smtp.mjs";
 
 const prices = (more = "") => `currency = "EUR"
 ${more}

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 
+import { read } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 import { files, go, picture, press, rig, tab, texts, violations } from "./browser.mjs";
-import { read, until } from "./node.mjs";
 
 /** By name: the page's address, and a call of the API that it cannot do without. */
 let pages, id, queued, order;

@@ -1,42 +1,16 @@
 // Payment accounts: Stripe Connect, the connection test, an event's choice and removal.
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
 import { test } from "node:test";
 
+import { read } from "../support/node.mjs";
+import { SECRET_KEY, Stripe } from "../support/stripe.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { read } from "./node.mjs";
 
 test("an operator connects an organiser through Stripe Connect, who sees the fee and binds an event", async (t) => {
   const { node } = rig;
-  let [connected, secret] = ["", "whsec_other"];
-  const stripe = createServer(async ({ headers, method, url }, response) => {
-    const session = {
-      object: "checkout.session",
-      id: "cs_1",
-      url: "https://pay.invalid",
-      status: url.endsWith("/expire") ? "expired" : "open",
-    };
-    if (session.status === "expired") {
-      const [body, now] = [
-        JSON.stringify({ account: "acct_1", data: { object: session } }),
-        Math.floor(Date.now() / 1000),
-      ];
-      const signature = createHmac("sha256", secret).update(`${now}.${body}`).digest("hex");
-      await fetch(address, { method: "POST", body, headers: { "stripe-signature": `t=${now},v1=${signature}` } });
-    }
-    const answer = method === "POST" || url.includes(session.id) ? session : { object: "list", data: [] };
-    connected = headers["stripe-account"];
-    const isKnown = headers.authorization === "Bearer sk_test_right";
-    response.writeHead(isKnown ? 200 : 401, { "request-id": "req_7", connection: "close" });
-    response.end(
-      JSON.stringify(isKnown ? answer : { error: { type: "invalid_request_error", message: "Invalid API Key" } }),
-    );
-  }).listen(0, "127.0.0.1");
-  await once(stripe, "listening");
-  t.after(() => stripe.close());
+  const stripe = await Stripe.start(t);
+  stripe.reportsExpiry = true;
   const { event_id } = await node.call(
     "POST",
     "/v1/events?name=Gala&organiser=Opera&dedupe=true",
@@ -51,16 +25,16 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   await dialog.locator("[name=kind]").selectOption("wechatpay");
   await inspect(operator, "accounts-wechatpay");
   await dialog.locator("[name=kind]").selectOption("stripe_platform");
-  await dialog.getByLabel("API address").fill(`http://127.0.0.1:${stripe.address().port}`);
+  await dialog.getByLabel("API address").fill(stripe.url);
   await dialog.getByLabel("Secret key").fill("sk_test_wrong");
   await dialog.getByLabel("Webhook signing secret").fill("whsec_1");
   await press(dialog, "Test");
-  await dialog.getByText(/req_7/).waitFor();
+  await dialog.getByText(/req_mock/).waitFor();
   await inspect(operator, "accounts-refused");
-  await dialog.getByLabel("Secret key").fill(" sk_test_right ");
-  const address = await dialog.locator("code").textContent();
+  await dialog.getByLabel("Secret key").fill(` ${SECRET_KEY} `);
+  stripe.webhookUrl = await dialog.locator("code").textContent();
   await press(dialog, "Save");
-  await operator.locator("[data-account]").getByText(address).waitFor();
+  await operator.locator("[data-account]").getByText(stripe.webhookUrl).waitFor();
 
   await press(operator, "Connect an account");
   await dialog.locator("[name=kind]").selectOption("stripe_connect");
@@ -74,11 +48,11 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   await go(organiser, "#/payment-accounts");
   await press(organiser, "Test");
   await organiser.getByText("The connection works").waitFor();
-  assert.equal(connected, "acct_1");
+  assert.equal(stripe.account, "acct_1");
   assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), ["Test", "Check the webhook"]);
   await press(organiser, "Check the webhook");
   await organiser.getByText("Webhooks rejected: 1").waitFor();
-  secret = "whsec_1";
+  stripe.webhookSecret = "whsec_1";
   await press(organiser, "Check the webhook");
   await organiser.getByText("arrived with a valid signature").waitFor();
   await go(organiser, `#/events/${event_id}/checklist`);

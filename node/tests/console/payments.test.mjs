@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { Node, read } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
+import { PASSWORD, smtpServer } from "../support/smtp.mjs";
+import { SECRET_KEY, Stripe, WEBHOOK_SECRET } from "../support/stripe.mjs";
 import { go, inspect, picture, press, tab } from "./browser.mjs";
-import { Node, read, until } from "./node.mjs";
-import { PASSWORD, smtpServer } from "./smtp.mjs";
-import { SECRET_KEY, Stripe, WEBHOOK_SECRET } from "./stripe.mjs";
 import { control } from "./terms.mjs";
 
 const IBAN = "DE89 3704 0044 0532 0130 00";

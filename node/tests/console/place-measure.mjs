@@ -2,13 +2,11 @@
 //
 //   node node/tests/console/place-measure.mjs
 
-import { execFileSync } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import { createRequire } from "node:module";
 
-import { read } from "./node.mjs";
+import { launch } from "../support/chromium.mjs";
+import { httpServer } from "../support/http.mjs";
+import { read } from "../support/node.mjs";
 
 /** Runs in the browser, and returns the content of evidence as text. */
 async function makeUp(count) {
@@ -33,20 +31,15 @@ async function makeUp(count) {
 }
 
 let file;
-const server = createServer(({ url }, answer) => {
+let stopServer;
+const origin = await httpServer({ after: (stop) => (stopServer = stop) }, ({ url }, answer) => {
   const name = url.slice(1) || "index.html";
   answer.setHeader("content-type", name.endsWith(".js") ? "text/javascript" : "text/html");
   answer.end(name === "night.json" ? file : read(`node/interfaces/assets/place/${name}`));
-}).listen(0, "127.0.0.1");
-await once(server, "listening");
-const address = `http://127.0.0.1:${server.address().port}/`;
-
-const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await createRequire(new URL("../../interfaces/", import.meta.url))("playwright-core").chromium.launch({
-  executablePath,
-  args,
 });
+const address = `${origin}/`;
+
+const browser = await launch();
 const page = await browser.newPage();
 const { publicKey, privateKey } = generateKeyPairSync("ed25519");
 const digits = publicKey.export({ type: "spki", format: "der" }).subarray(-32).toString("hex");
@@ -70,4 +63,4 @@ for (const count of [100_000, 1_000_000]) {
   console.log(`${count} visitors, ${Math.round(file.length / 1e6)} MB: ${times.sort((a, b) => a - b).join(", ")} ms`);
 }
 await browser.close();
-server.close();
+stopServer();

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { freeAddresses } from "../support/node.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { freeAddresses } from "./node.mjs";
 
 test("a failing mail server is shown to the operator on every page, and not to an organiser", async (t) => {
   const [{ node }, page] = [rig, await tab(t)];

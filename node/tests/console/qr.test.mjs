@@ -10,8 +10,8 @@ import { correct } from "../../interfaces/http/console/camera/reed-solomon.js";
 import { readSegments } from "../../interfaces/http/console/camera/segments.js";
 import { readSymbol, VERSION_MAX } from "../../interfaces/http/console/camera/symbol.js";
 import { qrPath } from "../../interfaces/shop/static/qr.js";
+import { each } from "../support/node.mjs";
 import { film, random, SCENES, toRgba } from "./camera/scene.mjs";
-import { each } from "./node.mjs";
 
 const draw = random(1);
 const below = (end) => Math.floor(draw() * end);

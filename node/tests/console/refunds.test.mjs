@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
+import { smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { until } from "./node.mjs";
-import { smtpServer } from "./smtp.mjs";
 
 const PRICES =
   'currency = "EUR"\ntype = { id = "adult" }\nprices = { "Stalls front" = 80, Stalls = 60, Boxes = 50, Balcony = 30 }';

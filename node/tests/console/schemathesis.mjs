@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Node } from "./node.mjs";
+import { Node } from "../support/node.mjs";
 
 const LEFT_OUT = [
   // A stream has no end.
@@ -25,7 +25,7 @@ const node = await Node.start();
 const event = await node.theatre("Aida");
 const { order_id } = await node.sell(event, 2, { name: "Ada" });
 writeFileSync(
-  join(node.folder, "schemathesis.toml"),
+  join(node.directory, "schemathesis.toml"),
   `[parameters]\n"path.event_id" = ${event}\n"path.order_id" = "${order_id}"\n`,
 );
 const options = [
@@ -57,7 +57,7 @@ const run = spawn(
     ...options,
   ],
   {
-    cwd: node.folder,
+    cwd: node.directory,
     stdio: "inherit",
   },
 );

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
 import { figure, go, picture, press, rig, tab } from "./browser.mjs";
-import { until } from "./node.mjs";
 
 const summary = (id) => rig.node.call("GET", `/v1/events/${id}`);
 const idOf = (page) => /events\/(\d+)/.exec(page.url())[1];
@@ -234,7 +234,7 @@ test("the page greys while its node is dead, and is right again afterwards", asy
   t.diagnostic(`grey after ${Date.now() - killedAt} ms`);
   assert.match(await page.locator(".map").evaluate((map) => getComputedStyle(map).filter), /grayscale/);
   await picture(page, "stale");
-  rig.node.run();
+  await rig.node.start();
   await until("the node is back", () =>
     fetch(`${rig.node.url}/readyz`).then(
       ({ ok }) => ok,

@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
+import { Node, read } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
+import { PASSWORD, smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { Node, read, until } from "./node.mjs";
-import { PASSWORD, smtpServer } from "./smtp.mjs";
 
 const inDays = (days) => `${new Date(Date.now() + days * 86400000).toISOString().slice(0, 10)}T19:30`;
 const item = (page, name, state) => page.locator(`[data-item=${name}].${state}`).waitFor();

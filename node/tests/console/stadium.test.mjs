@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { each, stadium } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 import { figure, go, picture, rig, tab } from "./browser.mjs";
-import { each, stadium, until } from "./node.mjs";
 
 const [SEATS, HOLDS, HOLD_SEATS, CHANGES_PER_S] = [100000, 500, 100, 5000];
 

@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { Node } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
+import { smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
 import { CLIENT, identityProvider } from "./identity-provider.mjs";
-import { Node, until } from "./node.mjs";
-import { smtpServer } from "./smtp.mjs";
 
 const PASSWORD = "correct horse battery";
 

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { read } from "../support/node.mjs";
+import { until } from "../support/program.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
-import { read, until } from "./node.mjs";
 import { control, formTab, setTerms } from "./terms.mjs";
 
 const [PRICES, POLICY] = ["prices", "policies"].map((kind) => read(`config/${kind}/theatre.toml`));

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
+import { PASSWORD, smtpServer } from "../support/smtp.mjs";
 import { inspect, rig, tab } from "./browser.mjs";
-import { until } from "./node.mjs";
-import { PASSWORD, smtpServer } from "./smtp.mjs";
 import { setTerms } from "./terms.mjs";
 
 const CLICKS_MAX = 60;

@@ -1,9 +1,8 @@
 // Finding an event: one price from the list to the provider, search, reminders, pictures, embedding and crawlers.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer } from "node:http";
 
+import { httpServer } from "../support/http.mjs";
 import { check, checkOut, hold, inspect, press, soon, until } from "./harness.mjs";
 
 const DAY = 86400;
@@ -202,12 +201,10 @@ check(
     ]) {
       await page.goto(url(path));
       await inspect(page, name);
-      const site = createServer((_, response) =>
+      const site = await httpServer(t, (_, response) =>
         response.end(`<!doctype html><iframe src="${url(path)}" height="600"></iframe>`),
-      ).listen(0, "127.0.0.1");
-      t.after(() => site.close());
-      await once(site, "listening");
-      await page.goto(`http://127.0.0.1:${site.address().port}`);
+      );
+      await page.goto(site);
       await page.frameLocator("iframe").locator(`a[href$="/e/${fair}"]`).click();
       await page.waitForURL(url(`/e/${fair}`));
     }

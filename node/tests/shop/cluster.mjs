@@ -1,14 +1,13 @@
 // Real nodes, `sandbox-pay` and shop instances on loopback. Emails are written to a directory.
 
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-import { each, freeAddresses, until } from "../console/node.mjs";
+import { addressSettings, freeAddresses, Node, nodeAddresses, temporaryDirectory } from "../support/node.mjs";
+import { Program, responds, until } from "../support/program.mjs";
 
 const OPERATOR_KEY = "operator-of-the-shop-tests";
 const PROVIDER_SECRET = "sandbox secret 0001";
@@ -18,49 +17,11 @@ const SHOP_PARTNER = 60000;
 /** Returns the absolute path of a file in the repository. */
 export const source = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
-/** Returns the time in so many seconds, in RFC 3339. */
+/** Returns the time `seconds` from now, in RFC 3339. */
 export const soon = (seconds) => new Date(Date.now() + seconds * 1000).toISOString();
 
-const running = new Set();
-process.once("exit", () => running.forEach((child) => child.kill("SIGKILL")));
-
-/** One process of `onsale`, which can be killed and started again. */
-class Program {
-  constructor(directory, args, probe, env = {}) {
-    Object.assign(this, { directory, args, probe, env, output: "" });
-  }
-
-  async start() {
-    const child = (this.child = spawn(process.env.ONSALE, this.args, {
-      cwd: this.directory,
-      env: { ...process.env, ...this.env },
-    }));
-    running.add(child);
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (this.output += text));
-    this.ended = once(child, "close");
-    await until(`${this.probe} responds`, () => {
-      if (child.exitCode !== null) throw new Error(`onsale ${this.args[0]} has ended: ${this.output}`);
-      return fetch(this.probe).then(
-        (response) => response.status < 500,
-        () => false,
-      );
-    });
-    return this;
-  }
-
-  get isRunning() {
-    return running.has(this.child);
-  }
-
-  async kill() {
-    running.delete(this.child);
-    this.child.kill("SIGKILL");
-    await this.ended;
-  }
-}
-
 export class Cluster {
-  directory = mkdtempSync(join(tmpdir(), "onsale-shop-"));
+  directory = temporaryDirectory();
   programs = [];
   files = 0;
   /** An event file with the name and start of an existing event would update that one. */
@@ -69,32 +30,26 @@ export class Cluster {
   /** `config` is added to each node's file, and `shop` to its `[shop]` section. Without `webhooks`, all of them are lost. */
   static async start({ nodes = 1, config = "", shop = "limit_factor = 0", webhooks = true } = {}) {
     const cluster = new Cluster();
-    const [provider, ...free] = await freeAddresses(1 + 4 * nodes);
-    const addresses = each(nodes, (at) => free.slice(4 * at, 4 * at + 4));
-    const identities = addresses.map(
-      ([peer, partner, http], at) =>
-        `id = ${at + 1}\npeer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"\n`,
-    );
+    const [{ http: provider }, ...addresses] = await nodeAddresses(1 + nodes);
+    const identities = addresses.map((own, at) => `id = ${at + 1}\n${addressSettings(own)}\n`);
     const founders = nodes > 1 ? identities.map((identity) => `[[cluster.founders]]\n${identity}`) : [];
     const destinations = ["mail", "paper"].map((name) => {
       mkdirSync(join(cluster.directory, name));
       return `[[post.destinations]]\nname = "${name}"\ncarries = "${name}"\nto = "file:${cluster.directory}/${name}"`;
     });
-    cluster.nodes = addresses.map(([, partners, http, storefront], at) => {
-      const file = cluster.write(
-        [
-          `[node]\ndata_dir = "data-${at + 1}"\n${identities[at]}`,
-          `[http]\noperator_key = "${OPERATOR_KEY}"`,
-          `[shop]\naddress = "${storefront}"\nsecrets = ["${SHOP_SECRET}"]\n${shop}`,
-          `[[payment.providers]]\nname = "sandbox"\npage = "http://${provider}"\naddress = "${provider}"\nsecret = "${PROVIDER_SECRET}"`,
-          ...destinations,
-          ...founders,
-          config,
-        ].join("\n"),
-      );
-      const node = cluster.program(["serve", "--config", file], `http://${http}/readyz`);
-      return Object.assign(node, { id: at + 1, url: `http://${http}`, partners, shop: `http://${storefront}` });
+    cluster.nodes = addresses.map((own, at) => {
+      const settings = [
+        `[node]\ndata_dir = "data-${at + 1}"\n${identities[at]}`,
+        `[http]\noperator_key = "${OPERATOR_KEY}"`,
+        `[shop]\naddress = "${own.shop}"\nsecrets = ["${SHOP_SECRET}"]\n${shop}`,
+        `[[payment.providers]]\nname = "sandbox"\npage = "http://${provider}"\naddress = "${provider}"\nsecret = "${PROVIDER_SECRET}"`,
+        ...destinations,
+        ...founders,
+        config,
+      ].join("\n");
+      return new Node(cluster.directory, own, settings, { id: at + 1, key: OPERATOR_KEY });
     });
+    cluster.programs.push(...cluster.nodes);
     const hooks = cluster.nodes.flatMap((node) => [
       "--webhook-url",
       `${node.url}/payments/${webhooks ? "sandbox" : "lost"}/webhook`,
@@ -116,7 +71,7 @@ export class Cluster {
   }
 
   program(args, probe, env) {
-    this.programs.push(new Program(this.directory, args, probe, env));
+    this.programs.push(new Program(this.directory, args, responds(probe), { env }));
     return this.programs.at(-1);
   }
 
@@ -151,9 +106,13 @@ export class Cluster {
     rmSync(this.directory, { recursive: true });
   }
 
+  get #runningNode() {
+    return this.nodes.find((node) => node.isRunning);
+  }
+
   /** The HTTP API of a running node. */
   get url() {
-    return this.nodes.find((node) => node.isRunning).url;
+    return this.#runningNode.url;
   }
 
   write(text, extension = "toml") {
@@ -163,20 +122,12 @@ export class Cluster {
   }
 
   fetch(method, path, body) {
-    const isRaw = typeof body === "string" || body instanceof Uint8Array;
-    return fetch(this.url + path, {
-      method,
-      headers: { authorization: `Bearer ${OPERATOR_KEY}` },
-      body: isRaw ? body : JSON.stringify(body),
-    });
+    return this.#runningNode.fetch(method, path, body);
   }
 
   /** Calls the HTTP API as an operator, and expects success. */
-  async call(method, path, body) {
-    const response = await this.fetch(method, path, body);
-    const text = await response.text();
-    if (!response.ok) throw new Error(`${method} ${path}: ${text}`);
-    return text && JSON.parse(text);
+  call(method, path, body) {
+    return this.#runningNode.call(method, path, body);
   }
 
   async ctl(...args) {

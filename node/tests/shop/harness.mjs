@@ -4,18 +4,16 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
-import { PATIENCE_MS } from "../console/node.mjs";
+import { launch, require } from "../support/chromium.mjs";
+import { PATIENCE_MS } from "../support/program.mjs";
 import { Cluster, source } from "./cluster.mjs";
 
-export { each, freeAddresses, read, until } from "../console/node.mjs";
+export { each, freeAddresses, read } from "../support/node.mjs";
+export { until } from "../support/program.mjs";
 export { Cluster, soon, source } from "./cluster.mjs";
-
-/** Loads a package of `node/interfaces/package.json`. */
-export const require = createRequire(new URL("../../interfaces/", import.meta.url));
 
 const PHONE = { width: 360, height: 740 };
 const LOCALES = { en: "en-GB", zh: "zh-CN" };
@@ -29,17 +27,10 @@ after(async () => {
   await (await shared)?.stop();
 });
 
-function launch() {
-  const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-  // No name resolves, so the browser's own services reach nobody either.
-  const args = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-  return require("playwright-core").chromium.launch({ executablePath, args });
-}
-
 /** Serves a script or stylesheet from its source file, so that an edit needs no build. */
 function fromSources(route) {
   const name = route.request().url().split("/").at(-1);
-  const path = ["node/interfaces/shop/static", "node/interfaces/assets/map"]
+  const path = ["node/interfaces/shop/static", "node/interfaces/assets/map", "node/interfaces/assets/place"]
     .map((directory) => source(`${directory}/${name}`))
     .find(existsSync);
   return path ? route.fulfill({ path }) : route.fallback();

@@ -2,10 +2,11 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, request } from "node:http";
+import { request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { httpServer } from "../support/http.mjs";
 import { check, checkOut, hold, pay, until } from "./harness.mjs";
 
 const BOWL = {
@@ -17,7 +18,7 @@ const BOWL = {
 /** Starts a load balancer that takes the instances in turn, and the next one if a connection fails. */
 async function balancer(t, instances) {
   let turn = 0;
-  const server = createServer(async (incoming, outgoing) => {
+  return httpServer(t, async (incoming, outgoing) => {
     const [body, first] = [await buffer(incoming), turn++];
     for (const step of instances.keys()) {
       const { url } = instances[(first + step) % instances.length];
@@ -30,10 +31,7 @@ async function balancer(t, instances) {
       if (response) return response.pipe(outgoing.writeHead(response.statusCode, response.headers));
     }
     outgoing.writeHead(502).end();
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  t.after(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${server.address().port}`;
+  });
 }
 
 check(

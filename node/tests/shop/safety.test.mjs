@@ -1,9 +1,8 @@
 // The frame around every page: the organiser's brand and legal texts, error pages, bad input, and forms from other sites.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer } from "node:http";
 
+import { httpServer } from "../support/http.mjs";
 import { buy, check, hold, inspect, press, until } from "./harness.mjs";
 
 const MARKUP = "</title></script><img src=x>";
@@ -66,13 +65,11 @@ check(
     const [id, page] = [await cluster.event(), await tab()];
     await page.goto(url(`/e/${id}/tickets`));
     const form = await page.locator("#continue").evaluate((button) => button.form.outerHTML);
-    const other = createServer((_, response) =>
+    const other = await httpServer(t, (_, response) =>
       response.setHeader("content-type", "text/html").end(form.replace('action="', `action="${cluster.shop}`)),
-    ).listen(0, "127.0.0.1");
-    await once(other, "listening");
-    t.after(() => other.close().closeAllConnections());
+    );
     const victim = await tab({ javaScriptEnabled: false });
-    await victim.goto(`http://127.0.0.1:${other.address().port}`);
+    await victim.goto(other);
     await victim.click("#continue");
     await victim.getByRole("heading", { name: text("core.error.forbidden.title") }).waitFor();
     assert.equal((await cluster.call("GET", `/v1/events/${id}`)).seats.held, 0);

@@ -1,15 +1,16 @@
 // The console and the shop over HTTPS, behind real proxies. `.ci/full/proxy` runs it.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { after, before, test } from "node:test";
 
-import { checkOut, pay, press, require } from "../../shop/harness.mjs";
-import { each, Node, PATIENCE_MS, read, until } from "../node.mjs";
-import { edit, haproxy, nginx, NODE, OFFICE, onsale, PLAIN, SHOP, shop, status } from "./servers.mjs";
+import { checkOut, pay, press } from "../../shop/harness.mjs";
+import { launch } from "../../support/chromium.mjs";
+import { each, read } from "../../support/node.mjs";
+import { PATIENCE_MS, until } from "../../support/program.mjs";
+import { edit, haproxy, nginx, OFFICE, onsale, PLAIN, SHOP, shop, status } from "./servers.mjs";
 
 const [NGINX, HAPROXY] = ["nginx.conf", "haproxy.cfg"].map((name) => read(`config/deploy/${name}`));
-const example = (language) => read("docs/how-to/reverse-proxy.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
+const example = (language) => read("docs/operator/single-server.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
 
 const SETUPS = [
   { name: "nginx as documented", start: () => nginx(NGINX), isDocumented: true },
@@ -30,23 +31,15 @@ const SETUPS = [
   { name: "HAProxy with a path", start: () => haproxy(HAPROXY + example("haproxy")), path: "/onsale" },
 ];
 
-let browser, server, node, event;
+let browser, node, event;
 
 before(async () => {
-  const executablePath = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
-  const args = [
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-proxy-server",
-    "--host-resolver-rules=MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND",
-  ];
-  browser = await require("playwright-core").chromium.launch({ executablePath, args });
-  server = await onsale();
-  node = Object.assign(new Node(), { url: NODE, key: /shown once\): (\S+)/.exec(server.output)[1] });
+  browser = await launch("--no-proxy-server");
+  node = await onsale();
   event = await node.theatre("First night");
 });
 
-after(() => Promise.all([browser?.close(), server?.stop()]));
+after(() => Promise.all([browser?.close(), node?.kill()]));
 
 /** Opens a tab that must request nothing outside `base`, and must get only secure cookies. */
 async function visit(base, work) {

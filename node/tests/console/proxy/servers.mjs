@@ -2,17 +2,17 @@
 // PROXIES is a directory into which the packages nginx, nginx-common and haproxy are unpacked.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { freeAddresses, read, until } from "../node.mjs";
+import { addressSettings, freeAddresses, Node, read } from "../../support/node.mjs";
+import { Program } from "../../support/program.mjs";
 
-const { PROXIES, ONSALE } = process.env;
+const { PROXIES } = process.env;
 const directory = mkdtempSync(join(tmpdir(), "onsale-proxy-"));
 // nginx's workers give up root.
 chmodSync(directory, 0o755);
@@ -20,10 +20,10 @@ process.once("exit", () => rmSync(directory, { recursive: true }));
 
 const [peer, partner, http, storefront, secure, plain] = await freeAddresses(6);
 const port = secure.split(":")[1];
-export const [SHOP, OFFICE, NODE, PLAIN] = [
+export const [SHOP, OFFICE, PLAIN] = [
   `https://tickets.localhost:${port}`,
   `https://office.localhost:${port}`,
-  `http://${http}`,
+
   `http://${plain}`,
 ];
 
@@ -85,21 +85,13 @@ export function status(url, { body, headers, ...options } = {}) {
   });
 }
 
-async function start(program, args, isReady) {
-  const child = spawn(program, args, { cwd: directory });
-  const ended = once(child, "close");
-  const server = { output: "", stop: () => (child.kill(), ended) };
-  process.once("exit", server.stop);
-  child.once("close", () => process.off("exit", server.stop));
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (server.output += text));
-  await until(`${program} is ready`, () => {
-    assert.equal(child.exitCode, null, server.output);
-    return isReady(server.output);
-  }).catch((error) => server.stop().then(() => Promise.reject(error)));
-  return server;
+async function start(args, isReady, path) {
+  // SIGKILL would leave nginx's workers running.
+  const program = await new Program(directory, args, isReady, { path, killSignal: "SIGTERM" }).start();
+  return { stop: () => program.kill(), log: () => program.output };
 }
 
-const responds = () =>
+const isProxying = () =>
   status(`${SHOP}/healthz`).then(
     (code) => code === 200,
     () => false,
@@ -107,19 +99,17 @@ const responds = () =>
 
 export function onsale() {
   write("master.key", randomBytes(32).toString("hex"));
-  write(
-    "onsale.toml",
-    edit(
-      read("config/deploy/single.toml"),
-      ["/var/lib/onsale", "data"],
-      ["/etc/onsale", directory],
-      ["https://tickets.example", SHOP],
-      ["https://office.example", OFFICE],
-      ["[node]", `[node]\npeer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"`],
-      ["[shop]", `[shop]\naddress = "${storefront}"`],
-    ),
+  const addresses = { peer, partner, http, shop: storefront };
+  const config = edit(
+    read("config/deploy/single.toml"),
+    ["/var/lib/onsale", "data"],
+    ["/etc/onsale", directory],
+    ["https://tickets.example", SHOP],
+    ["https://office.example", OFFICE],
+    ["[node]", `[node]\n${addressSettings(addresses)}`],
+    ["[shop]", `[shop]\naddress = "${storefront}"`],
   );
-  return start(ONSALE, ["serve", "--config", "onsale.toml"], (output) => output.includes("onsale: open "));
+  return new Node(directory, addresses, config).start();
 }
 
 /** Starts a separate shop instance. */
@@ -142,7 +132,7 @@ export async function shop(key) {
       ({ ok }) => ok,
       () => false,
     );
-  return { ...(await start(ONSALE, ["shop", ...options], canSell)), address, metrics: `http://${metrics}/metrics` };
+  return { ...(await start(["shop", ...options], canSell)), address, metrics: `http://${metrics}/metrics` };
 }
 
 export async function nginx(site) {
@@ -161,9 +151,9 @@ export async function nginx(site) {
     ),
   );
   const server = await start(
-    `${PROXIES}/usr/sbin/nginx`,
     ["-e", "stderr", "-g", "daemon off;", "-c", join(directory, "nginx.conf")],
-    responds,
+    isProxying,
+    `${PROXIES}/usr/sbin/nginx`,
   );
   return { stop: server.stop, log: () => file("onsale.log") };
 }
@@ -181,6 +171,5 @@ export async function haproxy(site) {
       ["bind :80", `bind ${plain}`],
     ),
   );
-  const server = await start(`${PROXIES}/usr/sbin/haproxy`, ["-db", "-n", "200", "-f", "haproxy.cfg"], responds);
-  return { stop: server.stop, log: () => server.output };
+  return start(["-db", "-n", "200", "-f", "haproxy.cfg"], isProxying, `${PROXIES}/usr/sbin/haproxy`);
 }

@@ -1,28 +1,16 @@
-// A real node on free ports of loopback, started as a newcomer starts it, and calls of its API.
+// Starts real nodes on free ports of loopback, and calls their API.
 
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+
+import { Program, responds } from "./program.mjs";
 
 export const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 
 export const each = (length, make) => Array.from({ length }, (_, at) => make(at));
-
-/** A test that waits longer than this has failed. Less is quicker while a page is worked on. */
-export const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 60000);
-
-/** Waits until `look` returns something. */
-export async function until(what, look) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(50)) {
-    const found = await look();
-    if (found) return found;
-  }
-  throw new Error(`not reached: ${what}`);
-}
 
 export async function freeAddresses(count) {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
@@ -32,62 +20,56 @@ export async function freeAddresses(count) {
   return addresses;
 }
 
-export class Node {
-  /** `node` and `shop` are more lines for those tables of the configuration, and `config` is more tables. */
-  static async start({ node: nodeLines = "", shop: shopLines = "", config = "" } = {}) {
-    const node = new Node();
-    const [peer, partner, http, shop] = await freeAddresses(4);
-    node.folder = mkdtempSync(join(tmpdir(), "onsale-console-"));
-    [node.url, node.partners, node.shop] = [http, partner, shop].map((address) => `http://${address}`);
-    writeFileSync(
-      join(node.folder, "node.toml"),
-      [
-        "[node]",
-        `peer_address = "${peer}"`,
-        `partner_address = "${partner}"`,
-        `http_address = "${http}"`,
-        nodeLines,
-        "[shop]",
-        `address = "${shop}"`,
-        shopLines,
-        config,
-      ].join("\n"),
-    );
-    node.run();
-    [, node.key, node.link] = await until("the first key is printed", () =>
-      node.printed(/shown once\): (\S+)\nonsale: open (\S+)\n/),
-    );
-    return node;
+/** Returns free addresses for all listeners of each of `count` nodes. */
+export async function nodeAddresses(count = 1) {
+  const free = await freeAddresses(4 * count);
+  return each(count, (index) => {
+    const [peer, partner, http, shop] = free.slice(4 * index);
+    return { peer, partner, http, shop };
+  });
+}
+
+/** Returns the settings of a node's addresses, as TOML. */
+export const addressSettings = ({ peer, partner, http }) =>
+  `peer_address = "${peer}"\npartner_address = "${partner}"\nhttp_address = "${http}"`;
+
+export const temporaryDirectory = () => mkdtempSync(join(tmpdir(), "onsale-test-"));
+
+export class Node extends Program {
+  /** Starts a single node. `node` and `shop` are more lines for those tables of the configuration, and `config` is more tables. */
+  static async start({ node = "", shop = "", config = "" } = {}) {
+    const [addresses] = await nodeAddresses();
+    const lines = ["[node]", addressSettings(addresses), node, "[shop]", `address = "${addresses.shop}"`, shop, config];
+    return new Node(temporaryDirectory(), addresses, lines.join("\n")).start();
   }
 
-  run() {
-    this.output = { stdout: "", stderr: "" };
-    const child = (this.process = spawn(process.env.ONSALE, ["serve", "--config", "node.toml"], { cwd: this.folder }));
-    for (const name of ["stdout", "stderr"]) child[name].on("data", (text) => (this.output[name] += text));
-    this.ended = once(child, "close");
-    process.once("exit", () => child.kill("SIGKILL"));
+  /** `config` is the whole configuration. Without an operator's `key`, the one that the first start prints is used. */
+  constructor(directory, { partner, http, shop }, config, { id = 1, key } = {}) {
+    const file = `node-${id}.toml`;
+    writeFileSync(join(directory, file), config, { mode: 0o600 });
+    super(directory, ["serve", "--config", file], responds(`http://${http}/readyz`));
+    Object.assign(this, { id, key, url: `http://${http}`, partners: partner, shop: `http://${shop}` });
   }
 
-  printed(pattern) {
-    if (this.process.exitCode !== null) throw new Error(`the node has ended: ${this.output.stderr}`);
-    return pattern.exec(this.output.stdout);
-  }
-
-  async kill() {
-    this.process.kill("SIGKILL");
-    await this.ended;
+  async start() {
+    await super.start();
+    if (!this.key) {
+      this.key = await this.printed(/shown once\): (\S+)\nonsale: open /);
+      this.link = await this.printed(/onsale: open (\S+)\n/);
+    }
+    return this;
   }
 
   async stop() {
     await this.kill();
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 
   fetch(method, path, body, key = this.key) {
     return fetch(this.url + path, {
       method,
       headers: { authorization: `Bearer ${key}` },
-      body: typeof body === "string" ? body : JSON.stringify(body),
+      body: typeof body === "string" || body instanceof Uint8Array ? body : JSON.stringify(body),
     });
   }
 

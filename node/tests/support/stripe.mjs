@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
+
+import { httpServer } from "./http.mjs";
 
 export const [SECRET_KEY, WEBHOOK_SECRET] = ["sk_test_mockMockMock", "whsec_mockMockMock"];
 const PAGE =
@@ -14,14 +14,16 @@ export class Stripe {
   objects = [];
   /** The message with which the POST requests to a path are refused. */
   refusals = new Map();
+  webhookSecret = WEBHOOK_SECRET;
+  /** The connected account that the latest request named. */
+  account;
+  /** Whether expiring a session sends a webhook, which is how the console checks the signing secret. */
+  reportsExpiry = false;
   #replies = new Map();
 
   static async start(test) {
     const stripe = new Stripe();
-    const server = createServer((request, response) => stripe.#serve(request, response)).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    test.after(() => server.close().closeAllConnections());
-    stripe.url = `http://127.0.0.1:${server.address().port}`;
+    stripe.url = await httpServer(test, (request, response) => stripe.#serve(request, response));
     return stripe;
   }
 
@@ -66,11 +68,13 @@ export class Stripe {
         .writeHead(status, { "content-type": "application/json", "request-id": "req_mock", ...headers })
         .end(JSON.stringify(body));
     const refuse = (status, message) => reply(status, { error: { type: "invalid_request_error", message } });
+    this.account = request.headers["stripe-account"];
     const key = request.headers["idempotency-key"];
     if (request.headers.authorization !== `Bearer ${SECRET_KEY}`) return refuse(401, "The key is not valid.");
     if (this.#replies.has(key)) return reply(200, this.#replies.get(key), { "idempotent-replayed": "true" });
     if (isPost && this.refusals.has(path)) return refuse(400, this.refusals.get(path));
     const found = isPost ? this.#post(path, form) : this.#get(path, form);
+    if (this.reportsExpiry && path.endsWith("/expire")) await this.#sendWebhook("checkout.session.expired", found);
     if (key && found) this.#replies.set(key, structuredClone(found));
     return found ? reply(200, found) : refuse(404, "There is no such object.");
   }
@@ -127,13 +131,20 @@ export class Stripe {
   }
 
   async #notify(type, object) {
-    const [body, now] = [JSON.stringify({ object: "event", type, data: { object } }), Math.floor(Date.now() / 1000)];
-    const signature = createHmac("sha256", WEBHOOK_SECRET).update(`${now}.${body}`).digest("hex");
-    const answer = await fetch(this.webhookUrl, {
+    const response = await this.#sendWebhook(type, object);
+    assert.equal(response.status, 200, await response.text());
+  }
+
+  #sendWebhook(type, object) {
+    const [body, now] = [
+      JSON.stringify({ object: "event", type, account: this.account, data: { object } }),
+      Math.floor(Date.now() / 1000),
+    ];
+    const signature = createHmac("sha256", this.webhookSecret).update(`${now}.${body}`).digest("hex");
+    return fetch(this.webhookUrl, {
       method: "POST",
       headers: { "stripe-signature": `t=${now},v1=${signature}` },
       body,
     });
-    assert.equal(answer.status, 200, await answer.text());
   }
 }
