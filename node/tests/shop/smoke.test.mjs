@@ -1,0 +1,115 @@
+// Opens every page once with real data, and fails on a script error. A new route fails until it is opened or exempted.
+
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+
+import { scriptErrors } from "../support/script-errors.mjs";
+import { buy, check, checkOut, read, soon, source } from "./harness.mjs";
+
+/** The routes that serve a file or only redirect, and the sandbox, which `first-sale.test.mjs` opens. */
+const EXEMPT = /\.(ics|js|json)$|\/(apple|google|export|payment)$|^\/sandbox\//;
+
+/** Returns the shop's GET routes below a language, as its source code declares them. */
+function pageRoutes() {
+  const directory = "node/interfaces/shop/src";
+  return readdirSync(source(directory), { recursive: true })
+    .filter((name) => name.endsWith(".rs") && !name.includes("tests"))
+    .flatMap((name) => [...read(`${directory}/${name}`).matchAll(/routes\.(?:get|public)\(\s*"(\/[^"]*)"/g)])
+    .map(([, route]) => route)
+    .filter((route) => !EXEMPT.test(route));
+}
+
+async function open(page, address) {
+  assert.equal((await page.goto(address)).status(), 200, address);
+}
+
+/** Clicks, and waits for the next page. */
+const follow = (page, selector) => Promise.all([page.waitForEvent("load"), page.locator(selector).first().click()]);
+const submit = (page) => follow(page, "main form[method=post] .button.primary");
+
+async function browse(page, { cluster, url }, id) {
+  for (const path of ["", "/search", "/embed", `/embed/${id}`, "/legal/terms"]) await open(page, url(path));
+  for (const path of ["", "/waitlist", "/tickets?view=list", "/tickets?view=map"])
+    await open(page, url(`/e/${id}${path}`));
+  await page.waitForSelector("#map:not([aria-busy])");
+
+  const draft = await cluster.event({ open: false, listing: { draft: true } });
+  await open(page, (await cluster.call("GET", `/v1/events/${draft}/checklist`)).preview_url);
+  const festival = await cluster.event({ plan: "config/plans/festival.toml", prices: "config/prices/festival.toml" });
+  await open(page, url(`/e/${festival}/places`));
+  const [first] = await cluster.apply(
+    cluster.write(`name = "Winter concerts"
+      plan = "${source("config/plans/theatre.json")}"
+      prices = "${source("config/prices/season.toml")}"
+      open = true
+      season = [{ name = "Haydn", starts_at = "${soon(20 * 86400)}" }, { name = "Mahler", starts_at = "${soon(30 * 86400)}" }]`),
+  );
+  await open(page, url(`/e/${first}/season`));
+}
+
+async function queue(page, { cluster, url }) {
+  const id = await cluster.event({
+    open: false,
+    tables: `[queue]\nlobby_at = "${soon(-1)}"\nopens_at = "${soon(86400)}"`,
+  });
+  for (const path of ["remind", "queue/join", "queue"]) await open(page, url(`/e/${id}/${path}`));
+  await follow(page, "#join");
+  await open(page, `${page.url()}/proof`);
+}
+
+async function signIn(page, { cluster, url }, email) {
+  await open(page, url("/sign-in"));
+  await page.fill("[name=email]", email);
+  await submit(page);
+  await open(page, (await cluster.email(email, /sign_in/)).links[0]);
+  await submit(page);
+  await open(page, url("/orders/erase"));
+}
+
+async function afterSale(page, { url }, id, order) {
+  await open(page, order);
+  await follow(page, "a[href*='/t/']");
+  for (const path of ["contact", "return", "give?place=1", "invoice"]) await open(page, `${order}/${path}`);
+  await page.fill("[name=invoice_to]", "1 High Street");
+  await submit(page);
+
+  await open(page, `${order}/exchange`);
+  await page.check("[name=category][value='3']");
+  await follow(page, "#continue");
+
+  await open(page, `${order}/resell?place=1`);
+  await follow(page, "#continue");
+  await follow(page, "#confirm");
+  await page.context().clearCookies();
+  await open(page, url(`/e/${id}/resale`));
+  await follow(page, "#offers a");
+  await checkOut(page);
+  await follow(page, "button[value=give-up]");
+}
+
+async function openEveryPage(shop) {
+  const { cluster, url, tab } = shop;
+  const page = await tab();
+  const errors = await scriptErrors(page);
+  const opened = [];
+  page.on("response", (response) => response.ok() && opened.push(new URL(response.url()).pathname));
+
+  const id = await cluster.event({ policy: "config/policies/theatre.toml" });
+  const email = "every-page@example.org";
+  await browse(page, shop, id);
+  await queue(page, shop);
+  const order = await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email });
+  await signIn(page, shop, email);
+  await afterSale(page, shop, id, order.split("?")[0]);
+
+  assert.deepEqual(errors, []);
+  const routes = pageRoutes();
+  assert.ok(routes.includes("/e/{event}"), "the routes are no longer found in the source code");
+  const pattern = (route) => new RegExp(`^/en${route.replace(/\/$/, "").replace(/\{\w+\}/g, "[^/]+")}$`);
+  assert.deepEqual(
+    routes.filter((route) => !opened.some((path) => pattern(route).test(path))),
+    [],
+  );
+}
+
+check(16, "every page opens without an error", openEveryPage, { cluster: {}, languages: ["en"] });
