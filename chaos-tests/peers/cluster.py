@@ -19,8 +19,8 @@ class Node:
 
     child: Child
 
-    def __init__(self, program: Path, number: int, folder: Path, ports: list[int], operator_key: str) -> None:
-        self.program, self.id, self.folder, self.operator_key = program, number, folder, operator_key
+    def __init__(self, program: Path, number: int, directory: Path, ports: list[int], operator_key: str) -> None:
+        self.program, self.id, self.directory, self.operator_key = program, number, directory, operator_key
         self.peer_address, self.partner_address, self.http_address = (f"{LOOPBACK}:{port}" for port in ports)
         self.is_running = False
         self._process = ExitStack()
@@ -34,12 +34,12 @@ class Node:
     def configure(self, settings: str) -> None:
         """Creates the node's directory and configuration file. See `cluster` for the form of `settings`."""
         own = [f"node.{line}" for line in self.identity()] + [f"http.operator_key = '{self.operator_key}'"]
-        self.folder.mkdir()
-        (self.folder / "onsale.toml").write_text("\n".join([*own, settings]))
+        self.directory.mkdir()
+        (self.directory / "onsale.toml").write_text("\n".join([*own, settings]))
 
     def start(self) -> None:
         command = [str(self.program), "serve", "--config", "onsale.toml"]
-        self.child = self._process.enter_context(started(command, self.folder, stop_signal=signal.SIGKILL))
+        self.child = self._process.enter_context(started(command, self.directory, stop_signal=signal.SIGKILL))
         self.is_running = True
 
     def kill(self) -> None:
@@ -72,7 +72,7 @@ class Node:
         variables = {"ONSALE_URL": f"http://{self.http_address}", "ONSALE_KEY": self.operator_key}
         command = [str(word) for word in (self.program, "ctl", "--json", *words)]
         done = subprocess.run(
-            command, cwd=self.folder.parent, env=variables, capture_output=True, text=True, check=False
+            command, cwd=self.directory.parent, env=variables, capture_output=True, text=True, check=False
         )
         if done.returncode:
             raise RunError(f"ctl {' '.join(map(str, words))} failed: {done.stderr}")
@@ -85,13 +85,13 @@ def wait_until_ready(nodes: list[Node]) -> None:
 
 
 @contextmanager
-def cluster(program: Path, folder: Path, settings: str = "", count: int = 3) -> Iterator[list[Node]]:
-    """Runs a new cluster below `folder`.
+def cluster(program: Path, directory: Path, settings: str = "", count: int = 3) -> Iterator[list[Node]]:
+    """Runs a new cluster below `directory`.
 
     `settings` is TOML for every node. It must set `node`, `cluster`, `http` and `log` with dotted keys, not tables.
     """
     ports, key, secret = free_ports(3 * count), secrets.token_hex(16), secrets.token_hex(16)
-    nodes = [Node(program.absolute(), n + 1, folder / f"node-{n + 1}", ports[n::count], key) for n in range(count)]
+    nodes = [Node(program.absolute(), n + 1, directory / f"node-{n + 1}", ports[n::count], key) for n in range(count)]
     founders = ", ".join(f"{{ {', '.join(node.identity())} }}" for node in nodes)
     shared = [f"cluster.founders = [{founders}]", f"cluster.secret = '{secret}'"]
     # The nodes share a disk, so one long pause of it would stop them all.

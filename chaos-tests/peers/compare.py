@@ -20,7 +20,7 @@ from etcd import Etcd
 from measure import Figures, Load, System
 from onsale_bench import Onsale
 from postgres import Postgres
-from rounds import positive, run_script, scratch_folder, warn_if_in_memory
+from rounds import positive, run_script, scratch_directory, warn_if_in_memory
 from table import LABELS, markdown, medians
 
 
@@ -37,7 +37,7 @@ def parse_arguments() -> argparse.Namespace:
     if "old" in (arguments.only or []) and not arguments.old:
         parser.error("--only old needs --old")
     if arguments.json and (arguments.json.is_dir() or not arguments.json.parent.is_dir()):
-        parser.error(f"--json: {arguments.json} is not a file in an existing folder")
+        parser.error(f"--json: {arguments.json} is not a file in an existing directory")
     return arguments
 
 
@@ -63,8 +63,8 @@ def run_rounds(systems: Mapping[str, System], load: Load, rounds: int) -> dict[s
     for number in range(1, rounds + 1):
         for name in order:
             print(f"round {number}/{rounds}, {name}: ", end="", file=sys.stderr, flush=True)
-            with scratch_folder() as folder:
-                figures = systems[name].run(load, folder)
+            with scratch_directory() as directory:
+                figures = systems[name].run(load, directory)
             print(f"{figures.ops_per_s:,.0f} operations/s", file=sys.stderr)
             runs[name].append(figures)
         order.rotate(-1)
@@ -74,8 +74,8 @@ def run_rounds(systems: Mapping[str, System], load: Load, rounds: int) -> dict[s
 def main() -> None:
     arguments = parse_arguments()
     systems = find_systems(arguments)
-    with scratch_folder() as folder:
-        versions = {name: system.version(folder) for name, system in systems.items()}
+    with scratch_directory() as directory:
+        versions = {name: system.version(directory) for name, system in systems.items()}
     warn_if_in_memory()
     load = Load(arguments.seconds, arguments.concurrency)
     runs = run_rounds(systems, load, arguments.rounds)

@@ -23,11 +23,11 @@ class Etcd:
             raise RunError("etcd is missing: install the package etcd-server, or leave it out with --only")
         self.program = Path(found).absolute()
 
-    def version(self, folder: Path) -> str:
-        return first_line([self.program, "--version"], folder).split()[-1]
+    def version(self, directory: Path) -> str:
+        return first_line([self.program, "--version"], directory).split()[-1]
 
-    def run(self, load: Load, folder: Path) -> Figures:
-        with self.cluster(folder) as members:
+    def run(self, load: Load, directory: Path) -> Figures:
+        with self.cluster(directory) as members:
             leader = when_ready(lambda: leader_port(list(members)), list(members.values()))
             pids = [member.process.pid for member in members.values()]
             with closing(Connection(leader, TXN)) as connection:
@@ -46,14 +46,14 @@ class Etcd:
         return summarize(buyers.operations, start, stop)
 
     @contextmanager
-    def cluster(self, folder: Path) -> Iterator[dict[int, Child]]:
+    def cluster(self, directory: Path) -> Iterator[dict[int, Child]]:
         """Runs the members and yields them by client port."""
         ports = free_ports(2 * MEMBERS)
         peers = {f"member{index}": f"http://{LOOPBACK}:{port}" for index, port in enumerate(ports[MEMBERS:])}
         members = {}
         with ExitStack() as stack:
             for name, port in zip(peers, ports[:MEMBERS], strict=True):
-                (folder / name).mkdir()
+                (directory / name).mkdir()
                 command = [
                     str(self.program),
                     f"--name={name}",
@@ -67,7 +67,7 @@ class Etcd:
                     "--log-level=error",
                 ]
                 # A graceful stop would wait to hand over leadership, and the data is discarded anyway.
-                members[port] = stack.enter_context(started(command, folder / name, stop_signal=signal.SIGKILL))
+                members[port] = stack.enter_context(started(command, directory / name, stop_signal=signal.SIGKILL))
             yield members
 
 

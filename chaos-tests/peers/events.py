@@ -157,9 +157,9 @@ def compare(subjects: list[Subject], idle_s: float) -> dict[str, float]:
     return result
 
 
-def measure(program: Path, folder: Path, sizes: Sequence[int] = SIZES, idle_s: float = IDLE_S) -> dict[str, float]:
+def measure(program: Path, directory: Path, sizes: Sequence[int] = SIZES, idle_s: float = IDLE_S) -> dict[str, float]:
     with ExitStack() as stack:
-        clusters = [stack.enter_context(cluster(program, Path(tempfile.mkdtemp(dir=folder)))) for _ in sizes]
+        clusters = [stack.enter_context(cluster(program, Path(tempfile.mkdtemp(dir=directory)))) for _ in sizes]
         return compare(list(map(Subject, clusters, sizes)), idle_s)
 
 
@@ -177,8 +177,8 @@ def main() -> None:
     if min(options.events) < MEASURED_EVENTS or options.idle_seconds <= 0:
         parser.error(f"--events must be at least {MEASURED_EVENTS}, and --idle-seconds must be positive")
     try:
-        with tempfile.TemporaryDirectory() as folder:
-            print(json.dumps(measure(options.program, Path(folder), options.events, options.idle_seconds)))
+        with tempfile.TemporaryDirectory() as directory:
+            print(json.dumps(measure(options.program, Path(directory), options.events, options.idle_seconds)))
     except (OSError, RunError) as error:
         sys.exit(str(error))
 

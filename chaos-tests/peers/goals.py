@@ -65,14 +65,14 @@ def group(row: Row) -> str:
     return row.name.partition("-")[0]
 
 
-def failover(procs: Path, program: Path, kills: int, folder: Path) -> Report:
+def failover(procs: Path, program: Path, kills: int, directory: Path) -> Report:
     options = ["--scenario=failover", "--nodes=3", "--profile=default", f"--kills={kills}", "--json=report.json"]
-    with started([procs, *options, f"--binary={program}"], folder) as child:
+    with started([procs, *options, f"--binary={program}"], directory) as child:
         try:
             child.output((kills + 2) * TIMEOUT_S)
         except RunError as error:
             raise RunError(f"{error}\n{child.stdout.read_text()}") from error
-    report = json.loads((folder / "report.json").read_text())
+    report = json.loads((directory / "report.json").read_text())
     return {
         "p50_ms": report["failover_p50_ms"],
         "longest_ms": report["results"][0]["silences"]["max_ms"],
@@ -85,7 +85,7 @@ def measurement(name: str, arguments: argparse.Namespace) -> Measurement:
     build, _, kind = name.rpartition(" ")
     if not build:
         postgres = Postgres(has_standby=kind == "standby")
-        return lambda folder: asdict(postgres.run(Load(arguments.seconds, OUTSTANDING), folder))
+        return lambda directory: asdict(postgres.run(Load(arguments.seconds, OUTSTANDING), directory))
     onsale = Onsale(getattr(arguments, build))
     if kind == "failover":
         return partial(failover, executable(arguments.procs), onsale.program, arguments.kills)

@@ -31,11 +31,11 @@ class Figures:
 
 
 class System(Protocol):
-    """A row of the table. Each call receives an empty folder that the caller removes."""
+    """A row of the table. Each call receives an empty directory that the caller removes."""
 
-    def version(self, folder: Path) -> str: ...
+    def version(self, directory: Path) -> str: ...
 
-    def run(self, load: Load, folder: Path) -> Figures: ...
+    def run(self, load: Load, directory: Path) -> Figures: ...
 
 
 class Operation(NamedTuple):

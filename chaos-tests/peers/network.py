@@ -40,12 +40,12 @@ def client_ports(data: Path) -> list[int]:
         raise RunError(f"a node's configuration is incomplete: {error}") from error
 
 
-def measure(onsale: Onsale, options: str, round_trip_ms: int, seconds: int, folder: Path) -> Report:
+def measure(onsale: Onsale, options: str, round_trip_ms: int, seconds: int, directory: Path) -> Report:
     """Runs `bench`, and adds the round trip and the relay's CPU use during its last `seconds`."""
     samples: list[tuple[float, float, float]] = []
     deadline = time.monotonic() + seconds + 2 * TIMEOUT_S
-    with delayed(round_trip_ms) as link, onsale.start(f"{options} --data=data", seconds, folder) as bench:
-        link.exempt(when_ready(partial(client_ports, folder / "data"), [bench]))
+    with delayed(round_trip_ms) as link, onsale.start(f"{options} --data=data", seconds, directory) as bench:
+        link.exempt(when_ready(partial(client_ports, directory / "data"), [bench]))
         while not samples or (bench.process.poll() is None and time.monotonic() < deadline):
             relay_cpu_s = usage(link.relay_pid).cpu_s if link.relay_pid else 0
             samples.append((time.monotonic(), relay_cpu_s, link.round_trip_ms()))

@@ -36,20 +36,22 @@ class Onsale:
         self.mode = mode
         self.program = executable(program)
 
-    def version(self, folder: Path) -> str:
-        return first_line([self.program, "--version"], folder).removeprefix("onsale ")
+    def version(self, directory: Path) -> str:
+        return first_line([self.program, "--version"], directory).removeprefix("onsale ")
 
     def sha256(self) -> str:
         return hashlib.sha256(self.program.read_bytes()).hexdigest()
 
-    def start(self, options: str, seconds: int, folder: Path) -> AbstractContextManager[Child]:
+    def start(self, options: str, seconds: int, directory: Path) -> AbstractContextManager[Child]:
         common = [f"--seconds={seconds}", f"--warmup={WARMUP_S}", "--json=-"]
-        return started([self.program, "bench", *options.split(), *common], folder)
+        return started([self.program, "bench", *options.split(), *common], directory)
 
-    def bench(self, options: str, seconds: int, folder: Path) -> Report:
-        with self.start(options, seconds, folder) as bench:
+    def bench(self, options: str, seconds: int, directory: Path) -> Report:
+        with self.start(options, seconds, directory) as bench:
             return report_of(bench, seconds)
 
-    def run(self, load: Load, folder: Path) -> Figures:
-        report = self.bench(f"--workload=hot --mode={self.mode} --concurrency={load.concurrency}", load.seconds, folder)
+    def run(self, load: Load, directory: Path) -> Figures:
+        report = self.bench(
+            f"--workload=hot --mode={self.mode} --concurrency={load.concurrency}", load.seconds, directory
+        )
         return Figures(**{field.name: report[field.name] for field in fields(Figures)})

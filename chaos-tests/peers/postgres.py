@@ -46,25 +46,25 @@ class Postgres:
         # PostgreSQL refuses to run as root.
         self.user = pwd.getpwnam("nobody") if os.geteuid() == 0 else None
 
-    def version(self, folder: Path) -> str:
-        return first_line([self.programs / "postgres", "--version"], folder).split()[2]
+    def version(self, directory: Path) -> str:
+        return first_line([self.programs / "postgres", "--version"], directory).split()[2]
 
-    def run(self, load: Load, folder: Path) -> Figures:
+    def run(self, load: Load, directory: Path) -> Figures:
         try:
-            return self.measure(load, folder)
+            return self.measure(load, directory)
         except RunError as error:
             print(f"warning: repeating a failed PostgreSQL run once: {error}", file=sys.stderr)
-            return self.measure(load, folder)
+            return self.measure(load, directory)
 
-    def measure(self, load: Load, folder: Path) -> Figures:
+    def measure(self, load: Load, directory: Path) -> Figures:
         for connecting_s in CONNECTING_S:
-            attempt = Path(tempfile.mkdtemp(dir=folder))
+            attempt = Path(tempfile.mkdtemp(dir=directory))
             operations, readings = self.sell(Load(connecting_s + WARMUP_S + load.seconds, load.concurrency), attempt)
             if span := measured_time(operations, readings, load.seconds):
                 return summarize(operations, *span)
         raise RunError(f"pgbench needed more than {CONNECTING_S[-1]} s to connect; try a lower --concurrency")
 
-    def sell(self, load: Load, folder: Path) -> tuple[list[Operation], list[Reading]]:
+    def sell(self, load: Load, directory: Path) -> tuple[list[Operation], list[Reading]]:
         """Runs the load on fresh servers, and checks what they stored."""
         login = {
             "PGHOST": LOOPBACK,
@@ -78,7 +78,7 @@ class Postgres:
 
         def psql(*arguments: str | Path) -> str:
             options = ["--no-psqlrc", "--no-align", "--tuples-only", "--set=ON_ERROR_STOP=1"]
-            with started([self.programs / "psql", *options, *arguments], folder, variables=login) as client:
+            with started([self.programs / "psql", *options, *arguments], directory, variables=login) as client:
                 return client.output()
 
         def require(condition: str) -> None:
@@ -86,16 +86,16 @@ class Postgres:
                 raise RunError(f"this is not true: {condition}")
 
         with ExitStack() as stack:
-            servers = [stack.enter_context(self.primary(load, folder / "primary", login))]
+            servers = [stack.enter_context(self.primary(load, directory / "primary", login))]
             when_ready(lambda: require("true"), servers)
             if self.has_standby:
-                servers.append(stack.enter_context(self.standby(load, folder / "standby", login)))
+                servers.append(stack.enter_context(self.standby(load, directory / "standby", login)))
                 when_ready(
                     lambda: require("EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')"), servers
                 )
             psql("-f", HERE / "schema.sql")
-            readings = self.drive(servers, load, folder, login)
-            operations = list(logged_operations(folder))
+            readings = self.drive(servers, load, directory, login)
+            operations = list(logged_operations(directory))
             check_stored("orders", int(psql("-c", "SELECT count(*) FROM orders")), operations)
             check_stored("sold seats", int(psql("-c", "SELECT count(order_key) FROM holds")), operations)
         return operations, readings
@@ -131,7 +131,7 @@ class Postgres:
         command = [str(self.programs / "postgres"), "-Ddata", *(f"--{key}={value}" for key, value in settings.items())]
         return started(command, home, user=self.user, stop_signal=signal.SIGQUIT)
 
-    def drive(self, servers: Sequence[Child], load: Load, folder: Path, login: dict[str, str]) -> list[Reading]:
+    def drive(self, servers: Sequence[Child], load: Load, directory: Path, login: dict[str, str]) -> list[Reading]:
         """Runs pgbench, and takes readings until it ends."""
         options = [
             f"--file={HERE / 'operation.sql'}",
@@ -147,7 +147,7 @@ class Postgres:
         pids = [server.process.pid for server in servers]
         readings = []
         deadline = time.monotonic() + load.seconds + TIMEOUT_S
-        with started([self.programs / "pgbench", *options], folder, variables=login) as pgbench:
+        with started([self.programs / "pgbench", *options], directory, variables=login) as pgbench:
             while pgbench.process.poll() is None:
                 # Without its standby, the primary lets every commit wait for ever.
                 for server in servers:
@@ -172,19 +172,19 @@ def measured_time(
 
 
 def find_programs() -> Path:
-    """Returns the folder of PostgreSQL's programs: the one on PATH, or the newest in Debian's layout."""
-    folders = sorted(Path("/usr/lib/postgresql").glob("[1-9][0-9]/bin"), reverse=True)
+    """Returns the directory of PostgreSQL's programs: the one on PATH, or the newest in Debian's layout."""
+    directories = sorted(Path("/usr/lib/postgresql").glob("[1-9][0-9]/bin"), reverse=True)
     if on_path := shutil.which("postgres"):
-        folders.insert(0, Path(on_path).resolve().parent)
-    for folder in folders:
-        if all((folder / name).exists() for name in ("postgres", "initdb", "psql", "pgbench")):
-            return folder
+        directories.insert(0, Path(on_path).resolve().parent)
+    for directory in directories:
+        if all((directory / name).exists() for name in ("postgres", "initdb", "psql", "pgbench")):
+            return directory
     raise RunError("PostgreSQL is missing: install the package postgresql, or leave it out with --only")
 
 
-def logged_operations(folder: Path) -> Iterator[Operation]:
+def logged_operations(directory: Path) -> Iterator[Operation]:
     """Reads pgbench's logs, one for each of its threads."""
-    for log in folder.glob("pgbench_log.*"):
+    for log in directory.glob("pgbench_log.*"):
         for line in log.read_text().splitlines():
             _client, _number, latency_us, _script, ended_s, ended_us = line.split()
             if not latency_us.isdigit():

@@ -67,15 +67,15 @@ def usage(pid: int) -> Usage:
 @contextmanager
 def started(
     command: Sequence[str | Path],
-    folder: Path,
+    directory: Path,
     *,
     variables: Mapping[str, str] | None = None,
     user: pwd.struct_passwd | None = None,
     stop_signal: signal.Signals = signal.SIGINT,
 ) -> Iterator[Child]:
-    """Runs a command in `folder`, in a process group of its own."""
+    """Runs a command in `directory`, in a process group of its own."""
     name = Path(command[0]).name
-    stdout, stderr = folder / f"{name}.out", folder / f"{name}.err"
+    stdout, stderr = directory / f"{name}.out", directory / f"{name}.err"
     # The caller's settings could change durability or point a client at another server.
     inherited = {key: value for key, value in os.environ.items() if not key.startswith(("PG", "ETCD_"))}
     with stdout.open("wb") as out, stderr.open("wb") as err:
@@ -84,8 +84,8 @@ def started(
             stdin=subprocess.DEVNULL,
             stdout=out,
             stderr=err,
-            cwd=folder,
-            env={**inherited, "TMPDIR": str(folder), "LC_ALL": "C", **(variables or {})},
+            cwd=directory,
+            env={**inherited, "TMPDIR": str(directory), "LC_ALL": "C", **(variables or {})},
             user=user.pw_uid if user else None,
             group=user.pw_gid if user else None,
             extra_groups=[] if user else None,
@@ -104,9 +104,9 @@ def started(
             process.wait()
 
 
-def first_line(command: Sequence[str | Path], folder: Path) -> str:
+def first_line(command: Sequence[str | Path], directory: Path) -> str:
     """Runs a command to its end and returns the first line it prints."""
-    with started(command, folder) as child:
+    with started(command, directory) as child:
         return child.output().partition("\n")[0]
 
 

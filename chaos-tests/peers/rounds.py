@@ -36,15 +36,15 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 
 @contextmanager
-def scratch_folder() -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="onsale-peers-") as folder:
-        yield Path(folder).absolute()
+def scratch_directory() -> Iterator[Path]:
+    with tempfile.TemporaryDirectory(prefix="onsale-peers-") as directory:
+        yield Path(directory).absolute()
 
 
 def warn_if_in_memory() -> None:
-    with scratch_folder() as folder:
-        if first_line(["stat", "-f", "-c", "%T", folder], folder) in ("tmpfs", "ramfs"):
-            print(f"warning: {folder.parent} is in memory, where fsync is free; set TMPDIR", file=sys.stderr)
+    with scratch_directory() as directory:
+        if first_line(["stat", "-f", "-c", "%T", directory], directory) in ("tmpfs", "ramfs"):
+            print(f"warning: {directory.parent} is in memory, where fsync is free; set TMPDIR", file=sys.stderr)
 
 
 class Rounds:
@@ -85,8 +85,8 @@ class Rounds:
                 if len(self.runs.setdefault(name, [])) < number:
                     print(f"round {number}/{self.count}, {name}: ", end="", file=sys.stderr, flush=True)
                     begun = time.monotonic()
-                    with scratch_folder() as folder:
-                        self.runs[name].append(measurements[name](folder))
+                    with scratch_directory() as directory:
+                        self.runs[name].append(measurements[name](directory))
                     self.save()
                     print(f"took {time.monotonic() - begun:.0f} s", file=sys.stderr)
             order.reverse()

@@ -55,8 +55,8 @@ class Cost:
 def measure(program: Path, case: Case, seconds: int) -> Cost:
     options = [*case.options.split(), f"--nodes={case.nodes}", f"--seconds={seconds}", "--json=-"]
     with (
-        tempfile.TemporaryDirectory(prefix="onsale-scale-") as folder,
-        started([program, "bench", *options], Path(folder)) as bench,
+        tempfile.TemporaryDirectory(prefix="onsale-scale-") as directory,
+        started([program, "bench", *options], Path(directory)) as bench,
     ):
         output = bench.output(4 * (seconds + TIMEOUT_S))
         try:

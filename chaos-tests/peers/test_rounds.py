@@ -6,12 +6,12 @@ from contextlib import redirect_stderr
 from io import StringIO
 
 from processes import RunError
-from rounds import Rounds, Runs, scratch_folder
+from rounds import Rounds, Runs, scratch_directory
 
 
 class SavedRuns(unittest.TestCase):
     def setUp(self) -> None:
-        self.file = self.enterContext(scratch_folder()) / "runs.json"
+        self.file = self.enterContext(scratch_directory()) / "runs.json"
         self.enterContext(redirect_stderr(StringIO()))
         self.measure(rounds=1, rate=10, resume=False)
 

@@ -27,7 +27,7 @@ class Deployment:
 
     def __init__(self, work: Path) -> None:
         self.work = work
-        self.folder = work / "cluster"
+        self.directory = work / "cluster"
         self.nodes: list[Host] = []
         self.alive = [Probe("/healthz")]
         self.ready = Probe("/readyz")
@@ -44,7 +44,7 @@ class Deployment:
 
     def prometheus(self) -> Host:
         """Returns this machine's Prometheus, with the arguments and mounts of compose.yaml."""
-        service = compose(self.folder)["services"]["prometheus"]
+        service = compose(self.directory)["services"]["prometheus"]
         root = bare_root(self.work / "prometheus", "prometheus")
         mount_volumes(root, service["volumes"], {"/prometheus": NOBODY})
         seal(root)
@@ -61,8 +61,8 @@ def owner(text: str) -> tuple[int, int]:
     return int(user), int(group)
 
 
-def compose(folder: Path) -> Any:
-    return yaml.safe_load(re.sub(r"\$\{ONSALE_CLUSTER[^}]*\}", str(folder), (DEPLOY / "compose.yaml").read_text()))
+def compose(directory: Path) -> Any:
+    return yaml.safe_load(re.sub(r"\$\{ONSALE_CLUSTER[^}]*\}", str(directory), (DEPLOY / "compose.yaml").read_text()))
 
 
 def volume(root: Path, target: str, user: tuple[int, int], mode: int) -> Path:
@@ -73,12 +73,12 @@ def volume(root: Path, target: str, user: tuple[int, int], mode: int) -> Path:
     return source
 
 
-def mount_volumes(root: Path, entries: list[str], image_folders: dict[str, tuple[int, int]]) -> None:
+def mount_volumes(root: Path, entries: list[str], image_directories: dict[str, tuple[int, int]]) -> None:
     for entry in entries:
         source, target, *options = entry.split(":")
         named = "/" not in source
-        folder = volume(root, target, image_folders.get(target, (0, 0)), 0o755) if named else DEPLOY / source
-        mount(folder, below(root, target), writable="ro" not in options)
+        directory = volume(root, target, image_directories.get(target, (0, 0)), 0o755) if named else DEPLOY / source
+        mount(directory, below(root, target), writable="ro" not in options)
 
 
 def seal(root: Path) -> None:
@@ -97,9 +97,9 @@ def expect_image(image: str) -> None:
 class Compose(Deployment):
     def __init__(self, work: Path) -> None:
         super().__init__(work)
-        run(DEPLOY / "prepare", "compose", self.folder)
-        expect(self.folder.stat().st_mode & 0o077 == 0, "only its owner can open the key directory")
-        services = compose(self.folder)["services"]
+        run(DEPLOY / "prepare", "compose", self.directory)
+        expect(self.directory.stat().st_mode & 0o077 == 0, "only its owner can open the key directory")
+        services = compose(self.directory)["services"]
         chown, data = re.findall(r"--chown=(\S+) \S+ (\S+)", instruction("COPY"))[0]
         command = json.loads(instruction("ENTRYPOINT")) + json.loads(instruction("CMD"))
         for number in (1, 2, 3):
@@ -125,7 +125,7 @@ class Compose(Deployment):
 class Kubernetes(Deployment):
     def __init__(self, work: Path) -> None:
         super().__init__(work)
-        run(DEPLOY / "prepare", "kubernetes", self.folder)
+        run(DEPLOY / "prepare", "kubernetes", self.directory)
         manifests = yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text())
         objects = {(each["kind"], each["metadata"]["name"]): each for each in manifests}
         metadata, spec = (objects["StatefulSet", "onsale"][key] for key in ("metadata", "spec"))
@@ -169,10 +169,10 @@ class Kubernetes(Deployment):
         secrets = {each["name"]: each["secret"] for each in self.pod["volumes"]}
         root = bare_root(self.work / pod, "onsale")
         for entry in self.container["volumeMounts"]:
-            folder = volume(root, entry["mountPath"], (0, security["fsGroup"]), 0o2775)
-            mount(folder, below(root, entry["mountPath"]), writable=not entry.get("readOnly"))
+            directory = volume(root, entry["mountPath"], (0, security["fsGroup"]), 0o2775)
+            mount(directory, below(root, entry["mountPath"]), writable=not entry.get("readOnly"))
             if entry["name"] in secrets:
-                self.secrets.append((secrets[entry["name"]], folder))
+                self.secrets.append((secrets[entry["name"]], directory))
         seal(root)
         command = json.loads(instruction("ENTRYPOINT")) + [expand(each) for each in self.container["args"]]
         return Host(f"{pod}.{domain}", root, (security["runAsUser"], security["runAsGroup"]), command, env)
@@ -180,12 +180,12 @@ class Kubernetes(Deployment):
     def deliver(self) -> None:
         """Writes Secrets as the kubelet does: each file is a link through ..data, which changes at once."""
         self.deliveries += 1
-        for secret, folder in self.secrets:
-            version = folder / f"..{self.deliveries}"
+        for secret, directory in self.secrets:
+            version = directory / f"..{self.deliveries}"
             version.mkdir()
-            for file in (self.folder / secret["secretName"]).iterdir():
+            for file in (self.directory / secret["secretName"]).iterdir():
                 shutil.copyfile(file, version / file.name).chmod(secret["defaultMode"])
                 if self.deliveries == 1:
-                    (folder / file.name).symlink_to(f"..data/{file.name}")
-            (folder / "..new").symlink_to(version.name)
-            (folder / "..new").replace(folder / "..data")
+                    (directory / file.name).symlink_to(f"..data/{file.name}")
+            (directory / "..new").symlink_to(version.name)
+            (directory / "..new").replace(directory / "..data")

@@ -37,14 +37,14 @@ def on(root: Path, *command: str) -> str:
     return run("chroot", root, *command, env={"PATH": PATH})
 
 
-def contents(folder: Path) -> dict[Path, bytes]:
-    return {file: hashlib.sha256(file.read_bytes()).digest() for file in folder.rglob("*") if file.is_file()}
+def contents(directory: Path) -> dict[Path, bytes]:
+    return {file: hashlib.sha256(file.read_bytes()).digest() for file in directory.rglob("*") if file.is_file()}
 
 
 class Machines(Deployment):
     def __init__(self, work: Path, package: Path) -> None:
         super().__init__(work)
-        run(DEPLOY / "prepare", "machines", self.folder, *NAMES)
+        run(DEPLOY / "prepare", "machines", self.directory, *NAMES)
         self.package = package
         self.grace_s = int(setting("TimeoutStopSec")[0])
         self.nodes = [self.machine(number, name) for number, name in enumerate(NAMES, 1)]
@@ -53,8 +53,8 @@ class Machines(Deployment):
 
     def machine(self, number: int, name: str) -> Host:
         root, upper, scratch = (self.work / f"{part}-{number}" for part in ("node", "upper", "scratch"))
-        for folder in (root, upper, scratch):
-            folder.mkdir()
+        for directory in (root, upper, scratch):
+            directory.mkdir()
         run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir=/,upperdir={upper},workdir={scratch}", root)
         run("mount", "-t", "tmpfs", "tmpfs", root / "run")
         mount(Path("/dev/null"), root / "dev/null", writable=True)
@@ -71,7 +71,7 @@ class Machines(Deployment):
 
     def deliver(self) -> None:
         for number, node in enumerate(self.nodes, 1):
-            files = (self.folder / f"node-{number}").iterdir()
+            files = (self.directory / f"node-{number}").iterdir()
             run("install", "-m", "640", "-g", str(node.user[1]), *files, node.root / "etc/onsale")
 
     def while_selling(self) -> None:
@@ -88,10 +88,10 @@ class Machines(Deployment):
         self.check_calls()
         root = self.nodes[1].root
         kept = [root / "var/lib/onsale", root / "etc/onsale"]
-        before = [contents(folder) for folder in kept]
+        before = [contents(directory) for directory in kept]
         on(root, "dpkg", "--no-triggers", "--purge", "onsale")
         expect(not (root / "usr/bin/onsale").exists(), "a purge removes the program")
-        expect(all(before) and before == [contents(folder) for folder in kept], "a purge keeps sales and keys")
+        expect(all(before) and before == [contents(directory) for directory in kept], "a purge keeps sales and keys")
         print("a purge keeps every byte of the data and the configuration")
 
     def check_calls(self) -> None:

@@ -69,7 +69,7 @@ class Trial:
         self.deployment = deployment
         self.nodes = deployment.nodes
         self.network = Network(deployment.work)
-        self.trust = ssl.create_default_context(cafile=deployment.folder / "nodes.pem")
+        self.trust = ssl.create_default_context(cafile=deployment.directory / "nodes.pem")
         self.key = ""
         self.event = ""
         self.sold = 0
@@ -136,7 +136,7 @@ class Trial:
         print("node 1 is alive and unready until the others' names resolve; then all are ready")
 
     def open_sale(self) -> None:
-        certificate = self.deployment.folder / "nodes.pem"
+        certificate = self.deployment.directory / "nodes.pem"
         ctl = ["onsale", "ctl", "--json", f"--url=https://{self.nodes[0].name}:7200", f"--ca-cert={certificate}"]
         ctl.append(f"--key={self.key}")
         plan = DEPLOY / "../plans/theatre.json"
@@ -153,7 +153,7 @@ class Trial:
     def watch_and_renew(self) -> None:
         prometheus = self.deployment.prometheus()
         self.start(prometheus)
-        run(DEPLOY / "prepare", "renew", self.deployment.folder)
+        run(DEPLOY / "prepare", "renew", self.deployment.directory)
         self.deployment.deliver()
         self.deployment.while_selling()
 
@@ -168,7 +168,7 @@ class Trial:
 
         def is_renewed(number: int, node: Host) -> bool:
             served = ssl.get_server_certificate((node.address, 7100), timeout=5)
-            return served in (self.deployment.folder / f"node-{number}/server.pem").read_text()
+            return served in (self.deployment.directory / f"node-{number}/server.pem").read_text()
 
         wait_for("renewed certificates", lambda: all(is_renewed(*each) for each in enumerate(self.nodes, 1)))
         print("running nodes load renewed certificates")

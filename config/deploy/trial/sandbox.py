@@ -1,4 +1,4 @@
-"""Hosts in network namespaces, each with a root folder and a process. Used only inside the trial's own namespaces."""
+"""Hosts in network namespaces, each with a root directory and a process. Used only inside the trial's own namespaces."""
 
 import os
 import re
@@ -120,15 +120,15 @@ class Host:
 class Network:
     """A bridge, and the names on it. No address is given out twice."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         self.hosts: dict[str, Host] = {}
         self.last = 1
         run("ip", "link", "set", "lo", "up")
         run("ip", "link", "add", "bridge0", "type", "bridge")
         run("ip", "address", "add", "192.0.2.1/24", "dev", "bridge0")
         run("ip", "link", "set", "bridge0", "address", "02:00:00:00:00:01", "up")
-        (folder / "hosts").touch()
-        mount(folder / "hosts", Path("/etc/hosts"), writable=True)
+        (directory / "hosts").touch()
+        mount(directory / "hosts", Path("/etc/hosts"), writable=True)
 
     def attach(self, host: Host) -> None:
         self.last += 1

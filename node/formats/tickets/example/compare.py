@@ -33,7 +33,7 @@ entry = [
 
 def sell(node: Node, event: int, seat: str) -> tuple[str, str]:
     """Sells a seat through a lease of its own, and returns the order and the ticket's code."""
-    till = node.folder / f"{seat.replace('/', '-')}.json"
+    till = node.directory / f"{seat.replace('/', '-')}.json"
     node.ctl("leases", "take", event, till, "--partner", 1, "--until", TOMORROW, "--seats", seat)
     sold = json.loads(node.ctl("leases", "sell", till))
     node.ctl("leases", "report", till, "--last")
@@ -46,12 +46,12 @@ def redeem(node: Node, event: int, code: str) -> str:
 
 
 def open_event(node: Node) -> int:
-    (node.folder / "policy.toml").write_text(POLICY)
+    (node.directory / "policy.toml").write_text(POLICY)
     node.ctl("partners", "add", "Box office", "--id", 1)
     made = node.ctl("events", "create", "--name", "Trial", "--plan", CONFIG / "plans/theatre.json")
     event = json.loads(made)["event_id"]
     node.ctl("prices", "put", event, CONFIG / "prices/theatre.toml")
-    node.ctl("policy", "set", event, node.folder / "policy.toml")
+    node.ctl("policy", "set", event, node.directory / "policy.toml")
     node.ctl("events", "open", event)
     return event
 
@@ -73,7 +73,7 @@ def compare(node: Node) -> bool:
     _, too_early = sell(node, event, "Box left/1/1")
     redeem(node, event, used)
     node.ctl("returns", "take-back", event, order, "--reason", "trial")
-    kit = node.folder / "kit.json"
+    kit = node.directory / "kit.json"
     kit.write_text(json.dumps(node.request("GET", f"/v1/events/{event}/gate/kit")))
     _, late = sell(node, event, "Stalls/B/1")
 
@@ -103,8 +103,8 @@ def compare(node: Node) -> bool:
 
 def main(onsale: str) -> int:
     with (
-        tempfile.TemporaryDirectory() as folder,
-        cluster(pathlib.Path(onsale), pathlib.Path(folder), "cluster.sale_groups = 1", count=1) as [node],
+        tempfile.TemporaryDirectory() as directory,
+        cluster(pathlib.Path(onsale), pathlib.Path(directory), "cluster.sale_groups = 1", count=1) as [node],
     ):
         return 0 if compare(node) else 1
 
