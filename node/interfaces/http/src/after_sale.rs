@@ -4,13 +4,13 @@ use actix_web::HttpResponse;
 use domain::command::Service;
 use domain::ids::OrderId;
 use onsale_admin::logging::OPERATORS;
+use onsale_admin::money::refunds::notes;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
     self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through,
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
-use onsale_house::refund_notes;
 
 use crate::call::Call;
 use crate::policy::needs;
@@ -159,7 +159,7 @@ async fn cancel_tickets(
     tracing::info!(target: OPERATORS, operator, path, ?places, "{logged}");
     call.answer(move |admin| async move {
         let refund = admin.serve(event_id, key, service);
-        refund_notes::explained(&admin, (event_id, order), key, &reason, refund).await
+        notes::explained(&admin, (event_id, order), key, &reason, refund).await
     })
     .await
 }
@@ -173,7 +173,7 @@ async fn goodwill(call: Call) -> Response {
     tracing::info!(target: OPERATORS, operator, path, amount, "goodwill refund requested");
     call.answer(move |admin| async move {
         let refund = admin.refund_goodwill(event_id, key, order, &amount);
-        refund_notes::explained(&admin, (event_id, order), key, &reason, refund).await
+        notes::explained(&admin, (event_id, order), key, &reason, refund).await
     })
     .await
 }
@@ -183,7 +183,7 @@ async fn note_reversal(call: Call) -> Response {
     let (order, index, Note { note }) = (order(&call)?, call.number("index")?, call.json()?);
     requests::text("note", &note, false)?;
     call.answer(move |admin| async move {
-        refund_notes::edit(&admin, event_id, key, (order, index), &note).await
+        notes::edit(&admin, event_id, key, (order, index), &note).await
     })
     .await
 }

@@ -1,10 +1,10 @@
 //! Handlers with which door staff find tickets and correct who is inside.
 
 use actix_web::HttpResponse;
+use onsale_admin::box_office::{attendance, door_search};
 use onsale_api::attendance::{CheckedOut, DoorMatches, DoorSearch, UndoScan};
 use onsale_api::problem::Problem;
 use onsale_auth::role::Right::CheckTickets;
-use onsale_house::{attendance, door_search};
 
 use crate::call::Call;
 use crate::policy::needs;

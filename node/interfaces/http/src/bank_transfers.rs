@@ -1,13 +1,13 @@
 //! Handlers of `/v1/events/{event_id}/bank-transfers`.
 
 use actix_web::HttpResponse;
+use onsale_admin::money::bank_statements::{self, StatementQuery, StatementReport};
+use onsale_admin::money::bank_transfers::{
+    self, BankReceipt, BankTransfer, BankTransferSearch, BankTransfers,
+};
 use onsale_api::problem::Problem;
 use onsale_api::reports::{CSV, XLSX};
 use onsale_auth::role::Right::*;
-use onsale_finance::bank_statements::{self, StatementQuery, StatementReport};
-use onsale_finance::bank_transfers::{
-    self, BankReceipt, BankTransfer, BankTransferSearch, BankTransfers,
-};
 
 use crate::after_sale::order;
 use crate::call::Call;

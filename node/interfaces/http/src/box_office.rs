@@ -3,13 +3,13 @@
 use actix_web::HttpResponse;
 use domain::command::Command;
 use domain::ids::{HoldId, OrderId};
+use onsale_admin::box_office::{counter, reservations};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
     self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode,
 };
 use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff, VoucherBalance};
 use onsale_auth::role::Right::*;
-use onsale_house::{counter, reservations};
 
 use crate::call::Call;
 use crate::policy::needs;

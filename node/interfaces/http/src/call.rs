@@ -183,7 +183,12 @@ impl Call {
     fn must_be_allowed(&self, operator: &Operator) -> Result<(), Problem> {
         let policy = self.policy()?;
         let event_id = self.text("event_id").parse().ok();
-        onsale_house::pairing::must_allow(&self.app.admin, operator, policy.right, event_id)?;
+        onsale_admin::box_office::pairing::must_allow(
+            &self.app.admin,
+            operator,
+            policy.right,
+            event_id,
+        )?;
         if let Some(own) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {

@@ -1,11 +1,11 @@
 //! Handlers of `/v1/events/{event_id}/gate`.
 
 use actix_web::HttpResponse;
+use onsale_admin::box_office::{attendance, door_search, pairing};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
-use onsale_house::{attendance, door_search, pairing};
 
 use crate::call::Call;
 use crate::policy::needs;

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue};
 use actix_web::{HttpRequest, HttpResponse};
+use onsale_admin::box_office::door_list::{DoorQuery, DoorUpdate};
 use onsale_api::problem::Problem;
 use onsale_auth::role::Right::CheckTickets;
-use onsale_house::door_list::{DoorQuery, DoorUpdate};
 use serde_json::json;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -1,10 +1,10 @@
 //! Handlers of the order page: its timeline, receipt and contact details, and who holds its tickets.
 
 use actix_web::HttpResponse;
+use onsale_admin::box_office::{contact, holders, receipt, timeline};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{Applied, PrintedOrder};
 use onsale_auth::role::Right::*;
-use onsale_house::{contact, holders, receipt, timeline};
 
 use crate::after_sale::order;
 use crate::box_office::place;

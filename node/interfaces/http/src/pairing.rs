@@ -3,12 +3,12 @@
 use actix_web::HttpResponse;
 use actix_web::http::Method;
 use actix_web::web::Data;
+use onsale_admin::box_office::pairing;
 use onsale_api::pairing::{
     CreatePairing, DoorDevice, NewPairing, PairPhone, PairedKey, PairingList,
 };
 use onsale_api::problem::Problem;
 use onsale_auth::role::Right::*;
-use onsale_house::pairing;
 
 use crate::call::{Call, Small};
 use crate::login::{broke_off, unkept};

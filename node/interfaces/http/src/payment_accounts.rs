@@ -1,14 +1,14 @@
 //! Handlers of organisers' payment accounts.
 
 use actix_web::HttpResponse;
-use onsale_api::problem::Problem;
-use onsale_api::profile::OrganiserQuery;
-use onsale_auth::role::Right::*;
-use onsale_finance::payment_accounts::events::{self, BindAccounts, EventAccounts};
-use onsale_finance::payment_accounts::{
+use onsale_admin::money::payment_accounts::events::{self, BindAccounts, EventAccounts};
+use onsale_admin::money::payment_accounts::{
     self as accounts, AccountRemoval, PaymentAccount, PaymentAccountForm, PaymentAccounts,
     RemovalQuery,
 };
+use onsale_api::problem::Problem;
+use onsale_api::profile::OrganiserQuery;
+use onsale_auth::role::Right::*;
 
 use crate::call::Call;
 use crate::policy::needs;

@@ -6,11 +6,11 @@ use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, ResponseError as _};
 use domain::ids::OrderId;
 use onsale_admin::Checkout;
+use onsale_admin::money::refunds::provider::{self, ManualRefund, RetryRefund};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{RefundCharge, id};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
-use onsale_finance::refunds::{self, ManualRefund, RetryRefund};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::signature::standard::Headers;
@@ -172,7 +172,7 @@ fn named_order(call: &Call) -> Result<(u64, OrderId), Problem> {
 async fn show(call: Call) -> Response {
     let (event_id, order) = named_order(&call)?;
     call.answer(move |admin| async move {
-        let payment = refunds::payment(&admin, event_id, order).await?;
+        let payment = provider::payment(&admin, event_id, order).await?;
         Ok(onsale_admin::payment_list::row(&payment))
     })
     .await
@@ -181,15 +181,17 @@ async fn show(call: Call) -> Response {
 async fn retry_refund(call: Call) -> Response {
     let (event_id, order) = named_order(&call)?;
     let (key, ask) = (call.key, call.json::<RetryRefund>()?);
-    call.answer(move |admin| async move { refunds::retry(&admin, event_id, key, order, ask).await })
-        .await
+    call.answer(
+        move |admin| async move { provider::retry(&admin, event_id, key, order, ask).await },
+    )
+    .await
 }
 
 async fn record_refund(call: Call) -> Response {
     let (event_id, order) = named_order(&call)?;
     let (key, ask) = (call.key, call.json::<ManualRefund>()?);
     call.answer(
-        move |admin| async move { refunds::record(&admin, event_id, key, order, ask).await },
+        move |admin| async move { provider::record(&admin, event_id, key, order, ask).await },
     )
     .await
 }

@@ -1,11 +1,11 @@
 //! Handlers of voids, refunds and exchanges at the counter.
 
 use actix_web::HttpResponse;
+use onsale_admin::box_office::exchanges::{self, CounterExchange, Exchanged};
+use onsale_admin::money::refunds::counter::{self, CounterQuote, CounterRefund};
 use onsale_api::problem::Problem;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right::*;
-use onsale_house::exchanges::{self, CounterExchange, Exchanged};
-use onsale_house::refunds::{self, CounterQuote, CounterRefund};
 
 use crate::after_sale::order;
 use crate::call::Call;
@@ -33,7 +33,7 @@ pub fn rows(rows: &mut RouteTable) {
 
 async fn quote_refund(call: Call) -> Response {
     let (event_id, order, asked) = (call.number("event_id")?, order(&call)?, call.json()?);
-    call.answer(move |admin| async move { refunds::quote(&admin, event_id, order, asked).await })
+    call.answer(move |admin| async move { counter::quote(&admin, event_id, order, asked).await })
         .await
 }
 
@@ -44,7 +44,7 @@ async fn refund(call: Call) -> Response {
         call.key,
         call.json()?,
     );
-    call.answer(move |admin| async move { refunds::refund(&admin, &by, order, key, asked).await })
+    call.answer(move |admin| async move { counter::refund(&admin, &by, order, key, asked).await })
         .await
 }
 

@@ -72,7 +72,7 @@ pub async fn cancel(call: Call) -> Response {
     let order = OrderId(requests::id("order_id", call.text("order_id"))?);
     let by = call.operator()?;
     decided(call, move |admin, event_id, key| async move {
-        onsale_house::refunds::cancel(&admin, &by, event_id, key, order).await
+        onsale_admin::money::refunds::counter::cancel(&admin, &by, event_id, key, order).await
     })
     .await
 }

@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
+use onsale_admin::box_office::door_list::DoorLists;
 use onsale_auth::shares::Shares;
 use onsale_engine::forward::Forward;
 use onsale_engine::trace::Tracer;
-use onsale_house::door_list::DoorLists;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;

@@ -4,16 +4,18 @@ use std::sync::Arc;
 
 use actix_web::HttpResponse;
 use domain::ids::OrderId;
+use onsale_admin::money::refunds::owed::{
+    self, EventRefundsOwed, PayOutRefund, RefundOwed, RefundsOwed,
+};
+use onsale_admin::money::till::events::Caller;
+use onsale_admin::money::till::sessions::{
+    self, CloseTill, MoveCash, OpenTill, TillList, TillQuery, TillReport, TillSession,
+};
+use onsale_admin::money::till::takings::{self, EventTakings, Takings, TakingsQuery};
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right::{ReadOrders, SellAtCounter};
-use onsale_house::till::events::Caller;
-use onsale_house::till::owed::{self, EventRefundsOwed, PayOutRefund, RefundOwed, RefundsOwed};
-use onsale_house::till::sessions::{
-    self, CloseTill, MoveCash, OpenTill, TillList, TillQuery, TillReport, TillSession,
-};
-use onsale_house::till::takings::{self, EventTakings, Takings, TakingsQuery};
 
 use crate::call::Call;
 use crate::policy::needs;

@@ -7,13 +7,14 @@ use actors::calls::Calls;
 use actors::codec::answer::Answer as Decided;
 use actors::codec::record;
 use bytes::Bytes;
-use domain::command::{Command, Request};
+use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::sale::HoldNow;
-use onsale_api::operation::Answer;
+use futures::future::BoxFuture;
+use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_api::text::id_text;
@@ -31,6 +32,30 @@ pub(crate) const ANSWER_GRACE: Duration = Duration::from_secs(2);
 pub(crate) const OPERATOR: PartnerId = PartnerId(0);
 pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
 
+/// Returns the key of one step of a call that sends several commands.
+pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
+    IdempotencyKey(key.0 ^ u128::from(step) << 56 ^ 0x005e_71ce_0ff1_ce00)
+}
+
+pub fn seller(by: &Operator) -> (PartnerId, ChannelId) {
+    by.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
+}
+
+/// Marks a failure behind a command that was carried out: the caller has to come again under the same key.
+pub fn unknown<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+    move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
+}
+
+/// As `unknown`, unless the order has gone since the first call under this key: coming again would never help.
+pub fn unknown_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
+    let gone = [Rejection::OrderCancelled, Rejection::UnknownOrder]
+        .map(|why| Problem::rejected(why).reason);
+    move |refusal| match refusal {
+        Refusal::Problem(problem) if gone.contains(&problem.reason) => problem,
+        other => unknown(key)(other),
+    }
+}
+
 /// The answer to a command that was carried out, and the seats it was about.
 pub struct Carried {
     pub applied: responses::Applied,
@@ -38,6 +63,15 @@ pub struct Carried {
 }
 
 impl Admin {
+    pub fn serve(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        service: Service,
+    ) -> BoxFuture<'_, Answer<responses::Applied>> {
+        Box::pin(self.command(event_id, key, service.into()))
+    }
+
     /// Has the event's sale decide a command, whichever node leads it.
     pub async fn command(
         &self,

@@ -7,6 +7,7 @@ use actors::SaleHandle;
 use actors::sale::ReadFailure;
 use domain::Sale;
 use futures::future::BoxFuture;
+use onsale_api::problem::{Problem, Reason};
 use tokio::task::{JoinError, JoinHandle};
 
 type Value = Box<dyn Any + Send>;
@@ -18,6 +19,14 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
 ) -> Result<T, JoinError> {
     let work = Box::new(move || Box::new(work()) as Value);
     spawn_boxed(work).await.map(downcast)
+}
+
+/// Runs `work` on a blocking thread, and reports a panic as an internal error.
+pub async fn apart<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let done = spawn_blocking(work).await;
+    done.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))
 }
 
 /// Works like `SaleHandle::read_now`.

@@ -1,86 +1,31 @@
-//! The use cases of operators, organisers and box offices, one file for each feature. Knows no HTTP.
+//! The use cases of operators, organisers and box offices. Knows no HTTP.
 //!
 //! [`Admin`] turns a call into reads of this node's replicas, changes of the cluster map, and commands that pass the
 //! gateway like a partner's. If only another node can do the work, it names that node.
 
-mod accounting;
-mod after_sale;
-pub mod attention;
-mod audit;
-mod box_office;
-mod catalogue;
-mod check_in;
-mod checklist;
-mod checkout;
-mod clock;
+// The subjects.
+#[doc(hidden)]
+pub mod box_office;
+mod events;
+#[doc(hidden)]
+pub mod money;
+pub mod notifications;
+mod operations;
+mod team;
+
+// What several subjects share.
 mod commands;
-mod describe;
 mod documents;
 mod erased;
-mod events;
-mod feature_flags;
-mod forecast;
-mod funding;
-mod halls;
 mod house_box_office;
-mod imports;
-mod invitations;
-mod key_history;
-mod leases;
-mod ledger;
 mod locks;
 pub mod logging;
-mod login;
-mod mail_server;
-mod master_key;
-mod moves;
-mod nodes;
-pub mod notifications;
 mod order_details;
-mod order_list;
 mod order_scope;
-mod partners;
-mod passwords;
-mod payment_accounts;
-pub mod payment_list;
-mod payments;
-mod policy;
-mod price_preview;
-mod prices;
-mod privacy;
-#[doc(hidden)]
-pub mod problems;
-mod profile;
-mod promo_codes;
-mod reads;
-mod real_names;
-mod reapply;
-mod rebooking;
 mod refusals;
-mod rehearsal;
-mod reinstate;
-mod reports;
-mod reschedule;
-pub(crate) mod retention;
-mod schedule;
-mod search;
+mod replicas;
 mod seats;
-mod series;
-mod session;
-mod shedding;
 pub mod shop;
-mod sso;
-mod standby;
-mod team;
-mod terms;
-mod test_mode;
-mod tickets;
-mod unmatched_payments;
-mod upgrade;
-mod uploads;
-mod usernames;
-mod waiting_room;
-mod warnings;
 
 use std::sync::Arc;
 
@@ -106,18 +51,19 @@ use tokio::sync::{Mutex, Semaphore, watch};
 
 use self::logging::Logs;
 
-pub use self::after_sale::step;
-pub use self::audit::Sealed;
-pub use self::box_office::{seller, unknown, unknown_unless_gone};
-pub use self::checklist::ShopLinks;
-pub use self::checkout::Checkout;
-pub use self::commands::Carried;
-pub use self::ledger::apart;
-pub use self::order_list::OrderWalk;
+pub use self::box_office::order_list::OrderWalk;
+pub use self::commands::{Carried, seller, step, unknown, unknown_unless_gone};
+pub use self::erased::apart;
+pub use self::events::checklist::ShopLinks;
+pub use self::events::series::Original;
+pub use self::money::checkout::Checkout;
+pub use self::money::payment_list;
+pub use self::operations::attention;
+pub use self::operations::audit::Sealed;
+#[doc(hidden)]
+pub use self::operations::problems;
 pub use self::order_scope::Subject;
 pub use self::seats::with_name;
-pub use self::series::Original;
-pub use self::uploads::organiser;
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
@@ -174,7 +120,7 @@ pub struct Admin {
     _also_bought: Option<Arc<AlsoBought>>,
     outside: ProviderClient,
     payment_updates: Batcher,
-    trees: audit::TreesByGroup,
+    trees: operations::audit::TreesByGroup,
     passwords: Passwords,
     /// New keys are derived from this, so that a retried request gets the same one.
     key_seed: std::sync::OnceLock<[u8; 32]>,
@@ -187,9 +133,9 @@ pub struct Admin {
     /// Tests of payment accounts, by organiser. Each occupies a blocking thread.
     account_tests: RateLimit<String>,
     names: onsale_engine::seat_names::SeatNames,
-    venues: check_in::Venues,
+    venues: box_office::check_in::Venues,
     catalogue: onsale_engine::catalogue::Catalogue,
-    first_link: session::FirstLink,
+    first_link: team::session::FirstLink,
     rehearsals: Shares,
     shop_links: std::sync::OnceLock<ShopLinks>,
     staff_emails: locks::Locks<String>,
@@ -197,6 +143,23 @@ pub struct Admin {
     /// Each preview of emails and each test message occupies a blocking thread.
     previews: Arc<Semaphore>,
     test_messages: Arc<Semaphore>,
+}
+
+/// Returns the organiser that a request names, or else the one that its key is limited to.
+pub fn organiser(named: Option<String>, by: &Operator) -> Result<Option<String>, Problem> {
+    let own = by.organiser.as_deref();
+    let Some(named) = named else {
+        return Ok(own.map(str::to_owned));
+    };
+    onsale_api::requests::text("organiser", &named, false)?;
+    if !by.knows(&named) {
+        let why = format!(
+            "organiser: this key is limited to {:?}",
+            own.unwrap_or_default()
+        );
+        return Err(Problem::new(Reason::Forbidden, why));
+    }
+    Ok(Some(named))
 }
 
 pub(crate) fn refused(refused: Refused) -> Problem {
@@ -243,7 +206,7 @@ impl Admin {
             first_link: Default::default(),
             previews: Arc::new(Semaphore::new(4)),
             test_messages: Arc::new(Semaphore::new(4)),
-            rehearsals: Shares::new(rehearsal::AT_ONCE),
+            rehearsals: Shares::new(events::rehearsal::AT_ONCE),
         }
     }
 

@@ -5,6 +5,7 @@ pub use self::dispatcher::Dispatcher;
 mod invoices;
 mod letterhead;
 mod links;
+mod mail_server;
 mod message_id;
 #[doc(hidden)]
 pub use self::links::{LinkTarget, OwnShop};

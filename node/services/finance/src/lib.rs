@@ -1,8 +1,4 @@
-//! The use cases of payment accounts and of money that staff record, one module for each feature. Knows no HTTP.
-//!
-//! Each use case is a function that takes the node's [`onsale_admin::Admin`], through which it reads and sends commands.
+//! The released paths of the financial use cases, which are defined in `onsale_admin`.
 
-pub mod bank_statements;
-pub mod bank_transfers;
-pub mod payment_accounts;
-pub mod refunds;
+pub use onsale_admin::money::refunds::provider as refunds;
+pub use onsale_admin::money::{bank_statements, bank_transfers, payment_accounts};

@@ -1,18 +1,12 @@
-//! Front of house: the use cases of the box office and the door, one module for each feature. Knows no HTTP.
-//!
-//! Each use case is a function that takes the node's [`onsale_admin::Admin`], through which it reads and sends commands.
+//! The released paths of the box office's use cases, which are defined in `onsale_admin`.
 
-pub mod attendance;
-pub mod contact;
-pub mod counter;
-pub mod door_list;
-pub mod door_search;
-pub mod exchanges;
-pub mod holders;
-pub mod pairing;
-pub mod receipt;
-pub mod refund_notes;
-pub mod refunds;
-pub mod reservations;
-pub mod till;
-pub mod timeline;
+pub use onsale_admin::box_office::{
+    attendance, contact, counter, door_list, door_search, exchanges, holders, pairing, receipt,
+    reservations, timeline,
+};
+pub use onsale_admin::money::refunds::{counter as refunds, notes as refund_notes};
+
+pub mod till {
+    pub use onsale_admin::money::refunds::owed;
+    pub use onsale_admin::money::till::*;
+}

@@ -174,10 +174,6 @@ impl Admin {
             }
             Ok(kept)
         };
-        let rendered = tokio::task::spawn_blocking(render).await;
-        Ok((
-            rendered.map_err(|error| Problem::new(Reason::Internal, error.to_string()))??,
-            unread,
-        ))
+        Ok((crate::apart(render).await??, unread))
     }
 }

@@ -60,14 +60,11 @@ impl Admin {
             )
         })?;
         let message = self.staff_message(email)?;
-        let sending = tokio::task::spawn_blocking(move || {
+        let sending = crate::apart(move || {
             let _turn = turn;
             adapter.deliver(&message)
         });
-        match sending
-            .await
-            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?
-        {
+        match sending.await? {
             Ok(_) => Ok(()),
             Err(
                 Undelivered::Refused(why)

@@ -49,14 +49,11 @@ impl Admin {
             }),
             ..Default::default()
         };
-        let sending = tokio::task::spawn_blocking(move || {
+        let sending = crate::apart(move || {
             let _turn = turn;
             adapter.deliver(&message)
         });
-        let (why, advice) = match sending
-            .await
-            .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?
-        {
+        let (why, advice) = match sending.await? {
             Ok(_) => {
                 return Ok(TestMessageSent {
                     destination,

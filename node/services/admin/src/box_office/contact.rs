@@ -1,0 +1,255 @@
+//! Staff read and correct a buyer's contact details, and send an order's tickets again.
+
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, OrderId};
+use domain::rejection::Rejection;
+use domain::vault::Reading;
+use onsale_api::operation::Answer;
+use onsale_api::privacy::Person;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::responses::Applied;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Admin;
+
+/// In a request, a missing field stays as it is, and an empty one is removed.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ContactDetails {
+    name: Option<String>,
+    email: Option<String>,
+    phone: Option<String>,
+    /// The language of the buyer's messages, such as `en` or `zh`.
+    language: Option<String>,
+    /// A new address requests paper tickets, if the event has a destination for them.
+    postal_address: Option<String>,
+    /// A new address issues an invoice, and cancels an earlier one.
+    billing_address: Option<String>,
+    vat_number: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct OrderContact {
+    details: ContactDetails,
+    /// Whether the event sends email.
+    is_sending: bool,
+    /// The events of a season ticket. Its first event lists all of them, and the others list only the first.
+    season_event_ids: Vec<u64>,
+}
+
+pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderContact> {
+    let sealed = admin.whole_order(event_id, order).await?.contact;
+    let person = (admin.sight(event_id).open(sealed.as_ref())).map_err(Problem::rejected)?;
+    let season_event_ids = admin.report(event_id, move |sale, _| {
+        let season = sale.season(order).into_iter();
+        let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
+        Vec::from_iter(events.map(|event| event.0))
+    });
+    let contact = OrderContact {
+        season_event_ids: season_event_ids.await?,
+        is_sending: admin.message_channels(event_id).await?.has_email(),
+        details: ContactDetails {
+            name: Some(person.name),
+            email: Some(person.mail),
+            phone: Some(person.phone),
+            language: Some(person.language),
+            postal_address: Some(person.paper_to),
+            billing_address: Some(person.invoice_to),
+            vat_number: Some(person.vat_number),
+        },
+    };
+    if sealed.is_some() {
+        admin.note_reading(event_id, Reading::Order).await?;
+    }
+    Ok(contact)
+}
+
+/// Changes the contact in the name of the order's partner. Any change sends the tickets again.
+pub async fn correct(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    order: OrderId,
+    details: ContactDetails,
+) -> Answer<Applied> {
+    admin.require_feature(Feature::EmailChanges)?;
+    let whole = admin.whole_order(event_id, order).await?;
+    let known = (admin.sight(event_id).open(whole.contact.as_ref())).map_err(Problem::rejected)?;
+    let (person, seller) = (
+        details.onto(known)?,
+        (whole.order.partner, whole.order.channel),
+    );
+    let describe = Service::DescribeOrder {
+        order,
+        contact: Some(admin.seal(event_id, seller.0, &person).await?),
+        referral: String::new(),
+    };
+    Ok(admin
+        .command_as(seller, event_id, key, describe.into())
+        .await?
+        .applied)
+}
+
+/// Queues the order's confirmation again. Refuses if nothing would reach the buyer.
+pub async fn resend(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    order: OrderId,
+) -> Answer<Applied> {
+    let whole = admin.whole_order(event_id, order).await?;
+    let channels = admin.message_channels(event_id).await?;
+    let contact = whole.contact.unwrap_or_default();
+    let gets_sms = contact.tags.phone != 0 && channels.has_sms();
+    let why = if whole.tickets.is_empty() {
+        return Err(Problem::rejected(Rejection::OrderCancelled).into());
+    } else if whole.tickets.iter().all(|ticket| !ticket.is_buyers) {
+        "all tickets were transferred or are offered for resale. To send one to its recipient again, reissue it"
+    } else if !gets_sms && contact.tags.mail == 0 {
+        "the order has no email address. Add one to its contact details"
+    } else if !gets_sms && !channels.has_email() {
+        "this event sends no email. Print the tickets, or ask a manager to set up email"
+    } else {
+        let seller = (whole.order.partner, whole.order.channel);
+        let resend = Service::ResendOrder { order };
+        return Ok(admin
+            .command_as(seller, event_id, key, resend.into())
+            .await?
+            .applied);
+    };
+    Err(Problem::new(Reason::Conflict, why).into())
+}
+
+impl ContactDetails {
+    fn onto(self, mut person: Person) -> Result<Person, Problem> {
+        let (old_email, old_phone) = (person.mail.to_lowercase(), person.phone.clone());
+        for (field, given, known) in [
+            ("name", self.name, &mut person.name),
+            ("email", self.email, &mut person.mail),
+            ("phone", self.phone, &mut person.phone),
+            ("language", self.language, &mut person.language),
+            ("postal_address", self.postal_address, &mut person.paper_to),
+            (
+                "billing_address",
+                self.billing_address,
+                &mut person.invoice_to,
+            ),
+            ("vat_number", self.vat_number, &mut person.vat_number),
+        ] {
+            // An unchanged address keeps its spelling, or it would cause a second invoice or delivery.
+            if let Some(given) = given.filter(|given| !given.lines().eq(known.lines())) {
+                *known = checked(field, &given)?;
+            }
+        }
+        // A partner may have stored a text that this form refuses. It must not block other corrections.
+        let mut changed = person.clone();
+        if changed.phone == old_phone {
+            changed.phone.clear();
+        }
+        if changed.mail.to_lowercase() == old_email {
+            changed.mail.clear();
+        }
+        check_addresses(&changed)?;
+        if person.name.is_empty() && person.mail.is_empty() && person.phone.is_empty() {
+            return Err(Problem::bad_request(
+                "give a name, an email address or a phone number",
+            ));
+        }
+        if person.mail.to_lowercase() != old_email {
+            detach_from_old_email(&mut person);
+        }
+        Ok(person)
+    }
+}
+
+/// Trims a text that is to be sealed. Only a postal or billing address may have several lines.
+pub(crate) fn checked(field: &str, given: &str) -> Result<String, Problem> {
+    let lines = given.split(|it: char| it == '\n' && field.ends_with("_address"));
+    let lines = Vec::from_iter(lines.map(str::trim).filter(|line| !line.is_empty()));
+    for line in &lines {
+        requests::text(field, line, false)?;
+    }
+    let (text, max) = (lines.join("\n"), domain::after_sale::TEXT_MAX);
+    if text.len() > max {
+        return Err(Problem::bad_request(format!(
+            "{field}: must be at most {max} bytes"
+        )));
+    }
+    Ok(text)
+}
+
+pub(crate) fn check_addresses(person: &Person) -> Result<(), Problem> {
+    match person.faults().into_iter().next() {
+        Some(("mail", why)) => Err(Problem::bad_request(format!("email: {why}"))),
+        Some((field, why)) => Err(Problem::bad_request(format!("{field}: {why}"))),
+        None => Ok(()),
+    }
+}
+
+/// In Onsale's own shop, the subject is a hash of the email address, and would let the old address export the new
+/// details. The order's link ends too, and only the shop can make another, so the emails lead to its sign-in page.
+fn detach_from_old_email(person: &mut Person) {
+    if let Some((shop, _)) = person.order_url.rsplit_once("/o/")
+        && matches!(person.subject.len(), 0 | 32)
+        && person.subject.bytes().all(|byte| byte.is_ascii_hexdigit())
+    {
+        person.order_url = format!("{shop}/orders");
+        person.subject.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn buyer(subject: &str) -> Person {
+        Person {
+            subject: subject.into(),
+            mail: "typo@buyer.example".into(),
+            invoice_to: "Engines Ltd \r\n1 High Street".into(),
+            order_url: "https://shop.example/zh/o/token".into(),
+            ..Person::default()
+        }
+    }
+
+    fn email(address: &str) -> ContactDetails {
+        ContactDetails {
+            email: Some(address.into()),
+            ..ContactDetails::default()
+        }
+    }
+
+    #[test]
+    fn new_email_drops_the_shops_subject_but_not_a_customer_number() {
+        let corrected = |person| email(" ada@buyer.example ").onto(person).unwrap();
+        let ours = corrected(buyer(&"a".repeat(32)));
+        assert_eq!(
+            [&*ours.mail, &*ours.subject, &*ours.order_url],
+            ["ada@buyer.example", "", "https://shop.example/zh/orders"]
+        );
+        assert!(
+            corrected(ours.clone()) == ours,
+            "a retry sends the same command"
+        );
+        assert_eq!(corrected(buyer("4711")).subject, "4711");
+    }
+
+    #[test]
+    fn unchanged_address_keeps_its_bytes() {
+        let details = ContactDetails {
+            billing_address: Some("Engines Ltd \n1 High Street".into()),
+            ..email("typo@buyer.example")
+        };
+        assert!(details.onto(buyer("")).unwrap() == buyer(""));
+    }
+
+    #[test]
+    fn bad_or_missing_addresses_are_refused() {
+        for address in ["ada@buyer,example", "ada@buyer.example\nBcc: x", ""] {
+            assert!(email(address).onto(buyer("")).is_err(), "{address}");
+        }
+    }
+}

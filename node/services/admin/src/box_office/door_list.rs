@@ -1,0 +1,383 @@
+//! Keeps the ticket lists of door phones current by sending only the orders that have changed.
+//!
+//! The leader remembers a digest of each order, and finds changes by computing the digests again. No command has to
+//! report what it changed, and nothing is replicated: another leader does not know a phone's cursor, and sends everything.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use actors::SaleHandle;
+use domain::ids::IdempotencyKey;
+use domain::rejection::Rejection;
+use domain::vault::{Envelope, Reading};
+use domain::{Sale, Ticket, TicketNumber};
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use onsale_engine::privacy::Decryptor;
+use onsale_engine::seat_names::ticket_place;
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tickets::kit::{Kit, Listed};
+
+use crate::Admin;
+
+/// The orders of one read, during which the sale answers nobody else.
+const ORDERS_PER_READ: usize = 250;
+/// A response ends with the read that reaches this many tickets.
+const TICKETS_PER_RESPONSE: usize = 4_000;
+/// Phones share a comparison for this long per thousand orders, so its cost does not grow with their number.
+const REUSE_MS: u64 = 200;
+const EVENTS_MAX: usize = 512;
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct DoorQuery {
+    /// The cursor of the previous response. Without one that the node knows, all orders are sent.
+    cursor: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct DoorUpdate {
+    cursor: String,
+    /// Whether more changes are waiting. Ask again at once with the new cursor.
+    has_more: bool,
+    /// Changes made within this time before the request may still be missing.
+    age_ms: u64,
+    /// The offline bundle without its tickets. Delete any order whose number is above its `orders`.
+    bundle: Kit,
+    /// The names of each ticket type by language. An empty language stands for all others.
+    type_names: BTreeMap<String, BTreeMap<String, String>>,
+    /// Each replaces the order with the same number.
+    orders: Vec<DoorOrder>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct DoorOrder {
+    /// The first part of its tickets' numbers.
+    number: u32,
+    /// The number of tickets that it had when it was placed.
+    issued: u32,
+    /// The tickets that are still valid.
+    tickets: Vec<DoorTicket>,
+    /// The hashes of the imported barcodes of its other tickets.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    returned: Vec<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct DoorTicket {
+    #[serde(flatten)]
+    listed: Listed,
+    /// The buyer's name, unless the ticket was given away.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    buyer: String,
+}
+
+type SharedRevisions = Arc<tokio::sync::Mutex<Revisions>>;
+
+/// The revisions of the events that phones have asked for, most recent first. They contain no personal data.
+#[derive(Default)]
+pub struct DoorLists(Mutex<VecDeque<(u64, SharedRevisions)>>);
+
+impl DoorLists {
+    /// Returns the orders that have changed since a cursor. The node must have generated `key` itself.
+    pub async fn update(
+        &self,
+        admin: &Admin,
+        event_id: u64,
+        key: IdempotencyKey,
+        query: DoorQuery,
+    ) -> Answer<DoorUpdate> {
+        let replica = admin.proved(event_id).await?;
+        let venue = admin.venue(&replica, key).await?;
+        let shared = self.of_event(event_id, key.0);
+        let mut revisions = shared.lock().await;
+        let age_ms = revisions.refresh(admin, &replica).await?;
+        let mut reached = revisions.read_cursor(&query.cursor);
+        let changed = revisions.since(reached);
+        let (mut orders, mut size, decryptor) = (Vec::new(), 0, admin.sight(event_id));
+        for chunk in changed.chunks(ORDERS_PER_READ) {
+            let indexes: Vec<u32> = chunk.iter().map(|(_, index)| *index).collect();
+            let read = admin.look(&replica, move |sale, _| {
+                let orders = indexes.iter().map(|index| SealedOrder::of(sale, *index));
+                orders.collect::<Vec<_>>()
+            });
+            let sealed = read.await?;
+            for (order, (revision, index)) in sealed.into_iter().zip(chunk) {
+                // The order may have changed since the comparison, and may change back before the next.
+                revisions.observe(*index, order.digest());
+                size += order.tickets.len().max(1);
+                let order = order.open(*index, &venue.map, &decryptor);
+                orders.push(order.map_err(Problem::rejected)?);
+                reached = *revision;
+            }
+            if size >= TICKETS_PER_RESPONSE {
+                break;
+            }
+        }
+        let cursor = revisions.cursor(reached);
+        drop(revisions);
+        if orders.iter().any(DoorOrder::has_names) {
+            admin.note_reading(event_id, Reading::Kit).await?;
+        }
+        let type_names = admin.look(&replica, |sale, _| {
+            let prices = sale.price_list();
+            let types = prices.iter().flat_map(|(_, known)| &known.list.types);
+            let names =
+                types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
+            BTreeMap::from_iter(names)
+        });
+        let type_names = type_names.await?;
+        let bundle = admin.empty_kit(&replica, &venue).await?;
+        Ok(DoorUpdate {
+            cursor,
+            has_more: orders.len() < changed.len(),
+            age_ms,
+            bundle,
+            type_names,
+            orders,
+        })
+    }
+
+    fn of_event(&self, event_id: u64, epoch: u128) -> SharedRevisions {
+        let mut events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let position = events.iter().position(|(id, _)| *id == event_id);
+        let revisions = match position.and_then(|at| events.remove(at)) {
+            Some((_, revisions)) => revisions,
+            None => Arc::new(tokio::sync::Mutex::new(Revisions::new(epoch))),
+        };
+        events.push_front((event_id, Arc::clone(&revisions)));
+        events.truncate(EVENTS_MAX);
+        revisions
+    }
+}
+
+impl DoorOrder {
+    fn has_names(&self) -> bool {
+        let mut tickets = self.tickets.iter();
+        tickets.any(|ticket| !ticket.buyer.is_empty() || !ticket.listed.holder.is_empty())
+    }
+}
+
+/// Numbers the changes of one event's orders.
+#[derive(Default)]
+struct Revisions {
+    /// Distinguishes these numbers from those of other nodes and earlier runs.
+    epoch: u128,
+    newest: u64,
+    /// The digest of each order, and the revision at which it last changed.
+    orders: Vec<(u64, u64)>,
+    /// When the last comparison began, and the sale's counts of erased entries, expired entries and resets.
+    compared: Option<(u64, [u32; 3])>,
+}
+
+impl Revisions {
+    fn new(epoch: u128) -> Revisions {
+        Revisions {
+            epoch,
+            ..Revisions::default()
+        }
+    }
+
+    /// Compares all orders with their digests, or returns the age of a comparison that can be reused.
+    async fn refresh(&mut self, admin: &Admin, replica: &SaleHandle) -> Answer<u64> {
+        let now_ms = admin.now_ms();
+        let counts = admin.look(replica, |sale, _| {
+            let vault = sale.vault().ledger();
+            let removals = [vault.erased, vault.expired, sale.trials()];
+            (sale.orders_placed(), removals)
+        });
+        let (count, removals) = counts.await?;
+        if let Some(age_ms) = self.reusable(now_ms, removals) {
+            return Ok(age_ms);
+        }
+        self.orders.resize(count as usize, (0, 0));
+        for first in (0..count).step_by(ORDERS_PER_READ) {
+            let digests = admin.look(replica, move |sale, _| {
+                let indexes = (first..count).take(ORDERS_PER_READ);
+                let digests = indexes.map(|index| SealedOrder::of(sale, index).digest());
+                digests.collect::<Vec<_>>()
+            });
+            for (index, digest) in (first..).zip(digests.await?) {
+                self.observe(index, digest);
+            }
+        }
+        self.compared = Some((now_ms, removals));
+        Ok(0)
+    }
+
+    /// Returns the age of the last comparison, unless it is too old or something was erased since.
+    fn reusable(&self, now_ms: u64, removals: [u32; 3]) -> Option<u64> {
+        let (at_ms, known) = self.compared?;
+        let age_ms = now_ms.checked_sub(at_ms)?;
+        let age_ms_max = self.orders.len() as u64 / 1_000 * REUSE_MS;
+        (known == removals && age_ms < age_ms_max).then_some(age_ms)
+    }
+
+    fn observe(&mut self, index: u32, digest: u64) {
+        let order = &mut self.orders[index as usize];
+        if order.0 != digest {
+            self.newest += 1;
+            *order = (digest, self.newest);
+        }
+    }
+
+    /// Returns the revision and index of each order that has changed after a revision, oldest first.
+    fn since(&self, known: u64) -> Vec<(u64, u32)> {
+        let all = self.orders.iter().map(|order| order.1).zip(0_u32..);
+        let mut changed: Vec<_> = all.filter(|(revision, _)| *revision > known).collect();
+        changed.sort_unstable();
+        changed
+    }
+
+    fn cursor(&self, revision: u64) -> String {
+        format!("{:x}-{revision}", self.epoch)
+    }
+
+    fn read_cursor(&self, cursor: &str) -> u64 {
+        let revision = cursor.strip_prefix(&format!("{:x}-", self.epoch));
+        revision.and_then(|text| text.parse().ok()).unwrap_or(0)
+    }
+}
+
+/// An order as the sale has it, with its names still encrypted.
+#[derive(Default)]
+struct SealedOrder {
+    issued: u32,
+    buyer: Option<Arc<Envelope>>,
+    tickets: Vec<SealedTicket>,
+    returned: Vec<u64>,
+}
+
+struct SealedTicket {
+    ticket: Ticket,
+    listed: Listed,
+    holder: Option<Arc<Envelope>>,
+    is_given: bool,
+}
+
+impl SealedOrder {
+    fn of(sale: &Sale, index: u32) -> SealedOrder {
+        let Some(id) = sale.nth_order(index) else {
+            return SealedOrder::default();
+        };
+        let (valid, issued) = (sale.tickets(id).unwrap_or_default(), sale.issued(id));
+        let returned = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
+            let number = TicketNumber {
+                order: index,
+                place,
+            };
+            let barcode = sale.stub(number)?.barcode;
+            (barcode != 0 && valid.iter().all(|ticket| ticket.number != number)).then_some(barcode)
+        });
+        let returned = returned.collect();
+        let tickets = valid.into_iter().map(|ticket| SealedTicket {
+            listed: Listed::of(sale, &ticket),
+            holder: sale.holder(ticket.number).cloned(),
+            is_given: sale
+                .stub(ticket.number)
+                .is_some_and(|record| record.is_given),
+            ticket,
+        });
+        SealedOrder {
+            issued,
+            buyer: sale.contact(id).cloned(),
+            tickets: tickets.collect(),
+            returned,
+        }
+    }
+
+    fn digest(&self) -> u64 {
+        let print = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.print);
+        let tickets = self.tickets.iter();
+        let tickets = tickets.map(|it| {
+            (
+                &it.listed,
+                it.ticket.place.seat,
+                print(&it.holder),
+                it.is_given,
+            )
+        });
+        let content = (
+            self.issued,
+            print(&self.buyer),
+            Vec::from_iter(tickets),
+            &self.returned,
+        );
+        BuildHasherDefault::<DefaultHasher>::default().hash_one(content)
+    }
+
+    fn open(
+        self,
+        index: u32,
+        map: &SeatMap,
+        decryptor: &Decryptor,
+    ) -> Result<DoorOrder, Rejection> {
+        let buyer = decryptor.open(self.buyer.as_ref())?.name;
+        let mut tickets = Vec::with_capacity(self.tickets.len());
+        for sealed in self.tickets {
+            let listed = Listed {
+                place: ticket_place(map, sealed.ticket.place, sealed.ticket.last_section),
+                holder: decryptor.open(sealed.holder.as_ref())?.name,
+                ..sealed.listed
+            };
+            let buyer = if sealed.is_given {
+                String::new()
+            } else {
+                buyer.clone()
+            };
+            tickets.push(DoorTicket { listed, buyer });
+        }
+        Ok(DoorOrder {
+            number: index + 1,
+            issued: self.issued,
+            tickets,
+            returned: self
+                .returned
+                .iter()
+                .map(|key| format!("{key:016x}"))
+                .collect(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with_orders(count: usize) -> Revisions {
+        Revisions {
+            orders: vec![(0, 0); count],
+            compared: Some((1_000, [0; 3])),
+            ..Revisions::new(7)
+        }
+    }
+
+    #[test]
+    fn order_that_changes_during_a_download_is_sent_again() {
+        let mut revisions = with_orders(3);
+        for (index, digest) in [(0, 10), (1, 11), (2, 12), (0, 20), (1, 11)] {
+            revisions.observe(index, digest);
+        }
+        assert_eq!(revisions.since(2), [(3, 2), (4, 0)]);
+        assert!(revisions.since(4).is_empty());
+    }
+
+    #[test]
+    fn cursor_of_another_node_starts_from_the_beginning() {
+        let revisions = with_orders(0);
+        assert_eq!(revisions.read_cursor(&revisions.cursor(5)), 5);
+        assert_eq!(revisions.read_cursor(&Revisions::new(8).cursor(5)), 0);
+    }
+
+    #[test]
+    fn comparison_of_a_large_event_is_reused_until_an_erasure() {
+        let large = with_orders(10_000);
+        assert_eq!(large.reusable(2_999, [0; 3]), Some(1_999));
+        assert_eq!(large.reusable(3_000, [0; 3]), None);
+        assert_eq!(large.reusable(1_000, [1, 0, 0]), None);
+        assert_eq!(with_orders(999).reusable(1_000, [0; 3]), None);
+    }
+}

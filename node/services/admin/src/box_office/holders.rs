@@ -1,0 +1,90 @@
+//! Staff transfer a ticket to another person, or link it to a wristband, as the buyer's shop could.
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, OrderId};
+use onsale_api::operation::Answer;
+use onsale_api::privacy::Person;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::responses::PrintedOrder;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::Admin;
+use crate::box_office::contact::{check_addresses, checked};
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TicketRecipient {
+    /// The name of the new attendee.
+    holder: String,
+    /// The address that receives the ticket.
+    email: String,
+    /// The number of the attendee's identity document. Required for real-name events.
+    #[serde(default)]
+    document: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TicketMedium {
+    /// The ID of a wristband or card. An empty ID removes the link.
+    medium: String,
+}
+
+pub async fn transfer(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    (order, place): (OrderId, u16),
+    to: TicketRecipient,
+) -> Answer<PrintedOrder> {
+    requests::text("holder", &to.holder, true)?;
+    requests::text("email", &to.email, true)?;
+    let whole = admin.whole_order(event_id, order).await?;
+    let buyer = (admin.sight(event_id).open(whole.contact.as_ref())).map_err(Problem::rejected)?;
+    let holder = Person {
+        name: checked("holder", &to.holder)?,
+        document: checked("document", &to.document)?,
+        ..Person::default()
+    };
+    let recipient = Person {
+        name: holder.name.clone(),
+        mail: checked("email", &to.email)?,
+        language: buyer.language,
+        ..Person::default()
+    };
+    check_addresses(&recipient)?;
+    let is_rotating_only = whole.tickets.iter().any(|it| it.listed.is_rotating_only);
+    if is_rotating_only || !admin.message_channels(event_id).await?.has_email() {
+        let why = "the recipient would get no ticket, because this event sends no email or accepts only rotating codes";
+        return Err(Problem::new(Reason::Conflict, why).into());
+    }
+    let partner = whole.order.partner;
+    let send = Service::SendTicket {
+        order,
+        place,
+        holder: Some(admin.seal(event_id, partner, &holder).await?),
+        recipient: admin.seal(event_id, partner, &recipient).await?,
+    };
+    admin.change_ticket(event_id, key, order, send.into()).await
+}
+
+pub async fn link_medium(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    (order, place): (OrderId, u16),
+    TicketMedium { medium }: TicketMedium,
+) -> Answer<PrintedOrder> {
+    let describe = Service::DescribeTicket {
+        order,
+        place,
+        holder: None,
+        medium: Some(checked("medium", &medium)?),
+        by_staff: true,
+    };
+    admin
+        .change_ticket(event_id, key, order, describe.into())
+        .await
+}

@@ -1,0 +1,409 @@
+//! Pairs phones for the door. A pairing is a scanner key that is limited to some events and doors.
+//!
+//! The key's first secret is the pairing code, which permits nothing. The first phone that presents it replaces it with
+//! a secret of its own, so a photograph of a used code is worthless.
+
+use std::net::IpAddr;
+
+use cluster::map::{ApiKey, SaleEntry};
+use domain::Feature;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::pairing::{
+    CreatePairing, DoorDevice, DoorEvent, EVENTS_MAX, NewPairing, PairPhone, PairedKey, Pairing,
+    PairingList,
+};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::text::moment_text;
+use onsale_auth::key;
+use onsale_auth::role::{Right, Role};
+use onsale_auth::secret::random;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
+
+use crate::Admin;
+
+const CODE_LIFETIME_MS: u64 = 600_000;
+/// Leaves a phone time to upload its offline scans.
+const AFTER_EVENT_MS: u64 = 86_400_000;
+/// The map is copied for each change, so one organiser must not make it large.
+const PAIRINGS_MAX: usize = 500;
+
+fn parts(key: &ApiKey) -> Option<(&str, &Access, &PairingLimits)> {
+    let access = key.access.as_ref()?;
+    Some((&key.key_id, access, access.pairing.as_deref()?))
+}
+
+fn view((key_id, access, limits): (&str, &Access, &PairingLimits)) -> Pairing {
+    Pairing {
+        key_id: key_id.into(),
+        name: access.holder.clone(),
+        events: limits.events.clone(),
+        doors: limits.doors.clone(),
+        until: moment_text(limits.until_ms),
+        status: if limits.is_paired {
+            "paired"
+        } else {
+            "waiting"
+        },
+    }
+}
+
+pub fn list(admin: &Admin, by: &Operator) -> PairingList {
+    let (map, now_ms) = (admin.map(), admin.now_ms());
+    let all = map.keys.values().filter_map(parts);
+    let own = all.filter(|(_, access, _)| by.knows(&access.organiser) && access.until_ms > now_ms);
+    let mut pairings: Vec<Pairing> = own.map(view).collect();
+    pairings.sort_by(|one, other| one.name.cmp(&other.name));
+    PairingList { pairings }
+}
+
+/// Creates a pairing code. If the answer is lost, the code expires unused.
+pub async fn create(admin: &Admin, by: &Operator, request: CreatePairing) -> Answer<NewPairing> {
+    admin.require_feature(Feature::PairedPhones)?;
+    let request = request.checked()?;
+    let mut events = Vec::new();
+    for event_id in &request.events {
+        let event = admin.entry(*event_id)?;
+        if !by.knows(&event.organiser) {
+            return Err(Problem::unknown_event(*event_id).into());
+        }
+        events.push(event);
+    }
+    let organiser = events[0].organiser.as_str();
+    if events.iter().any(|event| event.organiser != organiser) {
+        return Err(Problem::bad_request("events: must all belong to one organiser").into());
+    }
+    let limits = PairingLimits {
+        until_ms: end_ms(admin, by, request.until.as_deref(), &events).await?,
+        events: request.events,
+        doors: request.doors,
+        is_paired: false,
+    };
+    make_room(admin, organiser).await?;
+    let code =
+        key::make(random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))?);
+    let access = Access {
+        role: Role::Scanner.write().into(),
+        organiser: organiser.into(),
+        holder: request.name,
+        until_ms: limits.until_ms.min(admin.now_ms() + CODE_LIFETIME_MS),
+        pairing: Some(Box::new(limits.clone())),
+        ..Access::default()
+    };
+    let pairing = view((&code.key_id, &access, &limits));
+    let put = PutKey {
+        key_id: code.key_id,
+        salt: code.salt.into(),
+        hash: code.hash.into(),
+        access: Some(access),
+        ..PutKey::default()
+    };
+    admin
+        .change_for_organiser(organiser, Change::PutKey(put))
+        .await?;
+    let base = admin.console_url(&request.console_url);
+    let link = format!("{base}/gate#pair={}", code.text);
+    Ok(NewPairing {
+        pairing,
+        code: code.text,
+        qr: tickets::svg(&link).unwrap_or_default(),
+        link,
+        problem: address_problem(&base),
+    })
+}
+
+/// Returns when the caller's own key expires, if it does.
+fn own_end_ms(admin: &Admin, by: &Operator) -> Option<u64> {
+    let until_ms = admin.map().keys.get(&by.key_id)?.access.as_ref()?.until_ms;
+    (until_ms != 0).then_some(until_ms)
+}
+
+async fn end_ms(
+    admin: &Admin,
+    by: &Operator,
+    until: Option<&str>,
+    events: &[SaleEntry],
+) -> Result<u64, Problem> {
+    let Some(until) = until else {
+        let mut last_ms = admin.now_ms();
+        for event in events {
+            last_ms = last_ms.max(event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64);
+            // Entry rules may admit people for days after the start.
+            if let Ok(replica) = admin.replica(event.sale_id) {
+                last_ms = admin
+                    .look(&replica, move |sale, _| sale.ends_ms(last_ms))
+                    .await
+                    .unwrap_or(last_ms);
+            }
+        }
+        return Ok(own_end_ms(admin, by)
+            .unwrap_or(u64::MAX)
+            .min(last_ms + AFTER_EVENT_MS));
+    };
+    let until_ms = requests::instant("until", until)?;
+    if until_ms <= admin.now_ms() {
+        return Err(Problem::bad_request(
+            "the end of access must be in the future",
+        ));
+    }
+    admin.must_not_outlive(by, until_ms)?;
+    Ok(until_ms)
+}
+
+/// Removes up to two expired pairings for each new one, and enforces the limit.
+async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
+    let (map, now_ms) = (admin.map(), admin.confirmed_ms());
+    let (expired, current): (Vec<_>, Vec<_>) = (map.keys.values().filter_map(parts))
+        .filter(|(_, access, _)| access.organiser == organiser)
+        .partition(|(_, access, _)| access.until_ms <= now_ms);
+    if current.len() >= PAIRINGS_MAX {
+        return Err(Problem::bad_request(
+            "an organiser has at most 500 paired phones. Revoke some first",
+        ));
+    }
+    for (key_id, ..) in expired.into_iter().take(2) {
+        let revoke = Change::RevokeKey(RevokeKey {
+            key_id: key_id.into(),
+        });
+        // Another request may have removed it already.
+        let _ = admin.change_for_organiser(organiser, revoke).await;
+    }
+    Ok(())
+}
+
+/// Returns why a phone cannot use the door page at this address.
+fn address_problem(url: &str) -> Option<&'static str> {
+    let url = url.to_ascii_lowercase();
+    let (scheme, rest) = url.split_once("://")?;
+    let host = match rest.strip_prefix('[') {
+        Some(rest) => rest.split(']').next()?,
+        None => rest.split([':', '/']).next()?,
+    };
+    let is_own = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
+    if host.rsplit('.').next() == Some("localhost") || host.parse::<IpAddr>().is_ok_and(is_own) {
+        Some("loopback")
+    } else {
+        (scheme != "https").then_some("not_https")
+    }
+}
+
+/// Exchanges a pairing code for the phone's key.
+pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Problem> {
+    if !(16..=128).contains(&request.device.len()) {
+        return Err(Problem::bad_request(
+            "device: must have 16 to 128 random ASCII characters",
+        ));
+    }
+    let refused = || {
+        if admin.health().is_ready {
+            let why =
+                "this pairing code has expired, was already used or was revoked. Ask for a new one";
+            Problem::new(Reason::Unauthenticated, why)
+        } else {
+            Problem::new(
+                Reason::NotReady,
+                "this node is not ready to pair phones. Try again shortly",
+            )
+        }
+    };
+    let map = admin.map();
+    let code = key::parse(request.code.trim()).ok_or_else(refused)?;
+    let before = map.keys.get(code.key_id).ok_or_else(refused)?;
+    let current = parts(before).filter(|(_, access, _)| access.until_ms > admin.now_ms());
+    let (_, access, limits) = current.ok_or_else(refused)?;
+    let own = key::derive(code, &request.device, &before.salt);
+    let is_stored = |text: &str| {
+        key::parse(text).is_some_and(|it| key::matches(it, &before.salt, &before.hash))
+    };
+    if is_stored(&own.text) {
+        return Ok(PairedKey { key: own.text });
+    }
+    if limits.is_paired || !is_stored(request.code.trim()) {
+        return Err(refused());
+    }
+    let access = Access {
+        until_ms: limits.until_ms,
+        pairing: Some(Box::new(PairingLimits {
+            is_paired: true,
+            ..limits.clone()
+        })),
+        ..access.clone()
+    };
+    let after = ApiKey {
+        hash: own.hash,
+        access: Some(access),
+        ..before.clone()
+    };
+    admin
+        .replace_own_key(before, &after, "/v1/gate/pair")
+        .await?;
+    Ok(PairedKey { key: own.text })
+}
+
+/// Returns the limits of a paired phone, or `None` for any other caller.
+pub fn limits(admin: &Admin, by: &Operator) -> Result<Option<PairingLimits>, Problem> {
+    if by.role != Role::Scanner {
+        return Ok(None);
+    }
+    let map = admin.map();
+    match map.keys.get(&by.key_id) {
+        Some(key) => Ok(parts(key).map(|(.., limits)| limits.clone())),
+        // A key that is revoked during a request must not lose its limits.
+        None if key::is_id(&by.key_id) => Err(Problem::new(
+            Reason::Unauthenticated,
+            "the API key is not valid",
+        )),
+        None => Ok(None),
+    }
+}
+
+/// An event that passes to another organiser leaves its pairings.
+fn covers(limits: &PairingLimits, by: &Operator, event: &SaleEntry) -> bool {
+    limits.events.contains(&event.sale_id) && event.organiser == by.tenant()
+}
+
+/// Refuses a paired phone everything but checking the tickets of its events. Every request passes through here.
+pub fn must_allow(
+    admin: &Admin,
+    by: &Operator,
+    right: Right,
+    event_id: Option<u64>,
+) -> Result<(), Problem> {
+    let Some(limits) = limits(admin, by)? else {
+        return Ok(());
+    };
+    if !limits.is_paired {
+        let why = "a pairing code is not an API key. Open its link on the phone";
+        return Err(Problem::new(Reason::Unauthenticated, why));
+    }
+    if let Some(event_id) = event_id
+        && !covers(&limits, by, &admin.entry(event_id)?)
+    {
+        return Err(Problem::unknown_event(event_id));
+    }
+    if right == Right::CheckTickets {
+        Ok(())
+    } else {
+        Err(only_checks_tickets())
+    }
+}
+
+pub(crate) fn only_checks_tickets() -> Problem {
+    Problem::new(
+        Reason::Forbidden,
+        "a paired phone can only check tickets at its doors. Use the console for this",
+    )
+}
+
+/// Refuses a paired phone the gates of other doors.
+pub fn must_be_at<'a>(
+    admin: &Admin,
+    by: &Operator,
+    gates: impl IntoIterator<Item = &'a str>,
+) -> Result<(), Problem> {
+    let doors = limits(admin, by)?.unwrap_or_default().doors;
+    let mut gates = Vec::from_iter(gates);
+    gates.dedup();
+    if doors.is_empty()
+        || gates
+            .iter()
+            .all(|gate| doors.iter().any(|door| belongs_to(gate, door)))
+    {
+        return Ok(());
+    }
+    let why = format!(
+        "this phone is paired only for these doors: {}",
+        doors.join(", ")
+    );
+    Err(Problem::new(Reason::Forbidden, why))
+}
+
+/// Only a number may follow the door's name, because `North East` can be another door than `North`.
+fn belongs_to(gate: &str, door: &str) -> bool {
+    let unnumbered = gate
+        .trim()
+        .trim_end_matches(char::is_numeric)
+        .trim_end_matches([' ', '-', '_', '#']);
+    units::text::same(door, gate) || units::text::same(door, unnumbered)
+}
+
+pub async fn device(admin: &Admin, by: &Operator) -> Answer<DoorDevice> {
+    let (limits, now_ms) = (limits(admin, by)?, admin.now_ms() as i64);
+    let mut known = admin.events_known_to(by);
+    known.retain(|event| {
+        limits
+            .as_ref()
+            .is_none_or(|limits| covers(limits, by, event))
+    });
+    known.sort_by_key(|event| {
+        if event.starts_at_ms == 0 {
+            0
+        } else {
+            event.starts_at_ms.abs_diff(now_ms)
+        }
+    });
+    known.truncate(EVENTS_MAX);
+    known.sort_by_key(|event| (event.starts_at_ms, event.sale_id));
+    let mut events = Vec::new();
+    for event in &known {
+        let cancelled = match admin.replica(event.sale_id) {
+            Ok(replica) => replica
+                .remarks()
+                .await
+                .is_ok_and(|remarks| remarks.is_cancelled),
+            Err(_) => false,
+        };
+        events.push(DoorEvent {
+            entry: admin.view(event),
+            cancelled,
+        });
+    }
+    Ok(DoorDevice {
+        name: admin.account(by).0,
+        is_paired: limits.is_some(),
+        doors: limits.unwrap_or_default().doors,
+        until_ms: own_end_ms(admin, by).unwrap_or(0),
+        events,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn phones_need_https_at_an_address_that_they_can_reach() {
+        for (url, problem) in [
+            ("http://127.0.0.1:7200", Some("loopback")),
+            ("https://LOCALHOST/tickets", Some("loopback")),
+            ("https://[::1]:7200", Some("loopback")),
+            ("https://0.0.0.0:7200", Some("loopback")),
+            ("http://192.168.1.20:7200", Some("not_https")),
+            ("https://localhost.example/tickets", None),
+        ] {
+            assert_eq!(address_problem(url), problem, "{url}");
+        }
+    }
+
+    #[test]
+    fn gate_belongs_to_the_door_whose_name_it_numbers() {
+        for (gate, door) in [
+            ("North 1", "north"),
+            ("north-1", "North 1"),
+            ("SUED2", "Süd"),
+            ("北门1", "北门"),
+            ("7", "7"),
+        ] {
+            assert!(belongs_to(gate, door), "{gate}");
+        }
+        for (gate, door) in [
+            ("North East", "north"),
+            ("north", "North 1"),
+            ("Gate 12", "Gate 1"),
+            ("8", "7"),
+        ] {
+            assert!(!belongs_to(gate, door), "{gate}");
+        }
+    }
+}

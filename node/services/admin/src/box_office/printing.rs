@@ -1,0 +1,127 @@
+//! Prices at the counter, and what a clerk does with tickets. They are the commands that a partner would send.
+
+use domain::command::{Command, Service};
+use domain::ids::{IdempotencyKey, OrderId};
+use domain::rejection::Rejection;
+use domain::vault::Reading;
+use onsale_api::operation::Answer;
+use onsale_api::prices::price_message;
+use onsale_api::privacy::Person;
+use onsale_api::problem::Problem;
+use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
+use onsale_api::text::id_text;
+use onsale_engine::seat_names::ticket_place;
+use tickets::TicketId;
+
+use crate::Admin;
+use crate::commands::unknown_unless_gone;
+use crate::erased::apart;
+
+impl Admin {
+    pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
+        let known = self
+            .look(&self.replica(event_id)?, |sale, _| sale.price_list())
+            .await?;
+        let Some((_, known)) = known else {
+            return Ok(Tariff {
+                currency: String::new(),
+                decimals: 0,
+                types: Vec::new(),
+                prices: Vec::new(),
+            });
+        };
+        let list = &known.list;
+        let types = list.types.iter().map(|kind| TariffType {
+            ticket_type: kind.id.clone(),
+            names: kind.names.iter().cloned().collect(),
+            restricted: kind.who != Default::default(),
+        });
+        Ok(Tariff {
+            currency: list.currency.clone(),
+            decimals: list.decimals,
+            types: types.collect(),
+            prices: list.prices.clone(),
+        })
+    }
+
+    pub async fn name_holder(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        (order, place): (OrderId, u16),
+        holder: Person,
+    ) -> Answer<PrintedOrder> {
+        let partner = self.whole_order(event_id, order).await?.order.partner;
+        let describe = Service::DescribeTicket {
+            order,
+            place,
+            holder: Some(self.seal(event_id, partner, &holder).await?),
+            medium: None,
+            by_staff: true,
+        };
+        self.change_ticket(event_id, key, order, describe.into())
+            .await
+    }
+
+    /// Has the sale decide a command about a ticket in the name of the partner that sold it.
+    pub async fn change_ticket(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+        command: Command<'_>,
+    ) -> Answer<PrintedOrder> {
+        let sold = self.whole_order(event_id, order).await?.order;
+        self.command_as((sold.partner, sold.channel), event_id, key, command)
+            .await?;
+        Ok(self
+            .print_order(event_id, key, order)
+            .await
+            .map_err(unknown_unless_gone(key))?)
+    }
+
+    pub async fn print_order(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> Answer<PrintedOrder> {
+        let mut whole = self.whole_order(event_id, order).await?;
+        if whole
+            .open_holders(&self.sight(event_id))
+            .map_err(Problem::rejected)?
+        {
+            self.note_reading(event_id, Reading::Order).await?;
+        }
+        let first = whole
+            .tickets
+            .first()
+            .ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
+        let number = first.ticket.number.order + 1;
+        let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
+        let print = move || {
+            let tickets = whole.tickets.iter().map(|one| {
+                let code = one.is_printable().then(|| one.code(&venue.key));
+                PrintedTicket {
+                    number: TicketId::short(one.ticket.number),
+                    typed_number: TicketId::typed(event_id, one.ticket.number, one.ticket.order),
+                    ticket_type: one.listed.kind.clone(),
+                    place: ticket_place(&venue.map, one.ticket.place, one.ticket.last_section),
+                    holder: one.listed.holder.clone(),
+                    drawn: code.as_deref().and_then(tickets::svg),
+                    code,
+                }
+            });
+            PrintedOrder {
+                order_id: id_text(order.0),
+                number,
+                price: whole
+                    .priced
+                    .as_ref()
+                    .map(|priced| price_message(priced, whole.order.channel).into()),
+                tickets: tickets.collect(),
+            }
+        };
+        Ok(apart(print).await?)
+    }
+}

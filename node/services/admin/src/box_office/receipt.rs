@@ -1,0 +1,226 @@
+//! An order's receipt: what the buyer has paid and not got back, with the tax by rate as an invoice would state it.
+
+use std::collections::BTreeMap;
+
+use domain::after_sale::{Creditor, InvoiceItem, InvoiceLine};
+use domain::ids::{OrderId, SeatRef};
+use domain::price::List;
+use domain::rejection::Rejection;
+use domain::till::{Method, Purpose, TillEntry};
+use domain::vault::Reading;
+use domain::{Sale, TicketNumber};
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use onsale_api::text::moment_text;
+use onsale_engine::profile::Profile;
+use onsale_engine::seat_names::ticket_place;
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tickets::TicketId;
+
+use crate::Admin;
+use crate::money::till::PaymentMethod;
+
+/// Amounts are in minor units.
+#[derive(Default, Serialize, JsonSchema)]
+pub struct OrderReceipt {
+    /// The order's number in its event.
+    number: u32,
+    placed_at: String,
+    seller: ReceiptParty,
+    /// Null unless the order has a billing address.
+    customer: Option<ReceiptParty>,
+    /// Empty if the event has no price list.
+    currency: String,
+    decimals: u8,
+    lines_include_tax: bool,
+    lines: Vec<ReceiptLine>,
+    taxes: Vec<ReceiptTax>,
+    total: i64,
+    /// The money that changed hands at a counter.
+    payments: Vec<ReceiptPayment>,
+    /// The refund that the buyer has yet to collect.
+    refund_owed: i64,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+struct ReceiptParty {
+    name: String,
+    address: String,
+    vat_number: String,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+struct ReceiptLine {
+    /// `ticket`, `fee`, `retained`, `resale_premium` or `other`.
+    kind: &'static str,
+    /// The names of the ticket type or fee by language. The empty key holds the fallback.
+    names: BTreeMap<String, String>,
+    /// The ticket's number, such as 1042-3.
+    ticket: String,
+    place: String,
+    /// The start of the ticket's time slot or trip, if it has one.
+    starts_at: Option<String>,
+    amount: i64,
+    tax_ppm: u32,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ReceiptTax {
+    tax_ppm: u32,
+    net: i64,
+    tax: i64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ReceiptPayment {
+    at: String,
+    method: PaymentMethod,
+    /// Negative if it was paid out.
+    amount: i64,
+    /// The cash that the buyer handed over, or 0 if the clerk did not enter it.
+    tendered: i64,
+    /// Whether it is the value of the old tickets in an exchange for another date, which never left the till.
+    is_credit: bool,
+}
+
+pub(crate) fn is_credit(entry: &TillEntry) -> bool {
+    matches!(
+        (entry.purpose, entry.tender.method),
+        (Purpose::Exchange, Method::Other)
+    )
+}
+
+pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderReceipt> {
+    let seats = admin.seat_names(&admin.leading_replica(event_id)?).await?;
+    let read = admin.report(event_id, move |sale, _| {
+        let billed = sale.contact(order).filter(|it| it.tags.invoice_to != 0);
+        Some((OrderReceipt::of(sale, order, &seats)?, billed.cloned()))
+    });
+    let (mut receipt, billed) =
+        (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    if billed.is_some() {
+        let person = (admin.sight(event_id).open(billed.as_ref())).map_err(Problem::rejected)?;
+        admin.note_reading(event_id, Reading::Order).await?;
+        receipt.customer = Some(ReceiptParty {
+            name: person.name,
+            address: person.invoice_to,
+            vat_number: person.vat_number,
+        });
+    }
+    let profile = Profile::of(&admin.map(), &admin.entry(event_id)?.organiser);
+    receipt.seller = ReceiptParty {
+        name: profile.name,
+        address: profile.address,
+        vat_number: profile.vat_number,
+    };
+    Ok(receipt)
+}
+
+impl OrderReceipt {
+    fn of(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderReceipt> {
+        let number = sale.printed_number(order)?;
+        let (amounts, priced) = (sale.paid_amounts(order), sale.price_of_order(order));
+        let list = priced.as_ref().map(|priced| &priced.by.list);
+        let lines =
+            (amounts.lines.iter()).filter_map(|line| describe(sale, list, seats, number - 1, line));
+        let taxes = amounts
+            .by_rate()
+            .into_iter()
+            .map(|(tax_ppm, it)| ReceiptTax {
+                tax_ppm,
+                net: it.gross - it.tax,
+                tax: it.tax,
+            });
+        let payments = sale.till_entries(order).map(|entry| ReceiptPayment {
+            at: moment_text(entry.at_ms),
+            method: entry.tender.method.into(),
+            amount: entry.amount,
+            tendered: entry.tender.tendered,
+            is_credit: is_credit(entry),
+        });
+        let payments = payments.chain(refunded_elsewhere(sale, order));
+        Some(OrderReceipt {
+            number,
+            placed_at: moment_text(sale.order(order)?.placed_at_ms),
+            currency: list.map(|list| list.currency.clone()).unwrap_or_default(),
+            decimals: list.map_or(0, |list| list.decimals),
+            lines_include_tax: !amounts.is_net,
+            lines: lines.collect(),
+            taxes: taxes.collect(),
+            total: amounts.total(),
+            payments: payments.filter(|payment| payment.amount != 0).collect(),
+            refund_owed: sale.debt(Creditor::Buyer { order }),
+            ..OrderReceipt::default()
+        })
+    }
+}
+
+/// Sums the refunds of a counter's order that are no longer owed but left no till. It has the date of the last refund.
+fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
+    sale.till_entries(order).next()?;
+    let mut refunds = sale.at_partner(order);
+    refunds.retain(|(_, amount)| *amount < 0);
+    let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
+    let paid_out: i64 = sale.till_entries(order).map(|it| it.amount.min(0)).sum();
+    Some(ReceiptPayment {
+        at: moment_text(refunds.last()?.0),
+        method: PaymentMethod::Other,
+        amount: (refunded - paid_out + sale.debt(Creditor::Buyer { order })).min(0),
+        tendered: 0,
+        is_credit: false,
+    })
+}
+
+/// `order` is the order's number, counted from 0. Tax has no line.
+fn describe(
+    sale: &Sale,
+    list: Option<&List>,
+    seats: &SeatMap,
+    order: u32,
+    line: &InvoiceLine,
+) -> Option<ReceiptLine> {
+    let mut described = ReceiptLine {
+        amount: line.amount,
+        tax_ppm: line.rate_ppm,
+        ..ReceiptLine::default()
+    };
+    described.kind = match line.item {
+        InvoiceItem::Ticket {
+            place,
+            kind,
+            section,
+            seat,
+            last_section,
+        } => {
+            if let Some(kind) = list.and_then(|list| list.types.get(usize::from(kind?))) {
+                described.names.insert(String::new(), kind.id.clone());
+                described.names.extend(kind.names.iter().cloned());
+            }
+            let slot = sale
+                .policy()
+                .inventory
+                .slots
+                .iter()
+                .find(|slot| slot.section == section);
+            let starts_ms = slot.map(|slot| slot.starts_ms).or(sale.departs_ms(section));
+            described.starts_at = starts_ms.map(moment_text);
+            described.ticket = TicketId::short(TicketNumber { order, place });
+            described.place = ticket_place(seats, SeatRef { section, seat }, last_section);
+            "ticket"
+        }
+        InvoiceItem::Fee { index } => {
+            let fee = list.and_then(|list| list.fees.get(usize::from(index)));
+            described
+                .names
+                .extend(fee.map(|fee| (String::new(), fee.name.clone())));
+            "fee"
+        }
+        InvoiceItem::Retained => "retained",
+        InvoiceItem::ResalePremium => "resale_premium",
+        InvoiceItem::Unitemised => "other",
+        InvoiceItem::Tax => return None,
+    };
+    Some(described)
+}

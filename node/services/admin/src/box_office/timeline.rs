@@ -1,0 +1,329 @@
+//! An order's timeline: who did what, and which messages went out.
+//!
+//! Nothing is stored for it. The order has its refunds, payments and scans, the outbox has its messages and what the
+//! buyer did, and the audit log names the staff. What one command did has the same timestamp in all of them.
+
+use domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
+use domain::audit_log::AuditLog;
+use domain::command::CommandKind;
+use domain::ids::OrderId;
+use domain::rejection::Rejection;
+use domain::till::Purpose;
+use domain::{Sale, TicketNumber};
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use onsale_api::requests;
+use onsale_api::responses::OrderMessage;
+use onsale_api::text::{id_text, moment_text};
+use prost::Message as _;
+use proto::log::v1::Byline;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tickets::TicketId;
+
+use crate::box_office::receipt::is_credit;
+use crate::money::till::{PaymentMethod, clerk_name};
+use crate::{Admin, apart};
+
+/// The most outbox entries whose messages are looked up, while the sale waits.
+const ENTRIES_MAX: usize = 100;
+/// The most scans that are listed for one ticket.
+const SCANS_MAX: usize = 20;
+
+#[derive(Serialize, JsonSchema)]
+pub struct Timeline {
+    /// Oldest first. They include the messages about the last 100 changes, and each ticket's last 20 scans.
+    steps: Vec<Step>,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(rename = "TimelineStep")]
+struct Step {
+    #[serde(skip)]
+    at_ms: u64,
+    at: String,
+    kind: Kind,
+    /// The member of staff. Empty for the buyer, a partner, a scanner or Onsale itself.
+    by: String,
+    /// The number of the ticket concerned, such as 1042-3.
+    ticket: String,
+    /// The gate of a scan, the topic of a message, `void` for a voided sale, or `credit` for an exchange's credit.
+    detail: String,
+    /// A payment at the counter, in minor units. Negative if it was paid out.
+    amount: i64,
+    method: Option<PaymentMethod>,
+    /// An index into the order's `reversals`.
+    reversal: Option<u32>,
+    /// The other order of an exchange.
+    exchange: Option<RelatedOrder>,
+    message: Option<OrderMessage>,
+}
+
+#[derive(Clone, Copy, Serialize, JsonSchema, Default, PartialEq, Eq)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "TimelineStepKind")]
+enum Kind {
+    #[default]
+    Sold,
+    Imported,
+    Reversal,
+    Payment,
+    RefundPaid,
+    ReasonEdited,
+    ContactChanged,
+    Resent,
+    ReferenceAdded,
+    Named,
+    MediumChanged,
+    Reissued,
+    Transferred,
+    Offered,
+    OfferWithdrawn,
+    Entered,
+    Left,
+    EventMoved,
+    EventCancelled,
+    Message,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RelatedOrder {
+    event_id: u64,
+    order_id: String,
+}
+
+pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeline> {
+    let read = admin.report(event_id, move |sale, _| {
+        let number = sale.printed_number(order)? - 1;
+        let steps = own_steps(sale, event_id, order, number)?;
+        Some((steps, number, sale.trails(), sale.outbox_of(number)))
+    });
+    let (mut steps, number, log, outbox) =
+        (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    // Neither list has an index by order, so their copies are searched on another thread.
+    let search = apart(move || {
+        let entries = Vec::from_iter(outbox);
+        add_staff(&mut steps, &log, order, number);
+        add_announced(&mut steps, &entries);
+        (steps, entries)
+    });
+    let (mut steps, entries) = search.await?;
+
+    let channels = admin.message_channels(event_id).await?;
+    let messages = admin.report(event_id, move |sale, _| {
+        let newest = &entries[entries.len().saturating_sub(ENTRIES_MAX)..];
+        Vec::from_iter(newest.iter().flat_map(|&(index, entry)| {
+            (channels.messages(sale, index).into_iter()).map(move |message| Step {
+                detail: topic(entry.what).into(),
+                message: Some(message),
+                ..Step::new(entry.at_ms, Kind::Message)
+            })
+        }))
+    });
+    steps.extend(messages.await?);
+    steps.sort_by_key(|step| step.at_ms);
+    for step in steps.iter_mut().filter(|step| !step.by.is_empty()) {
+        step.by = clerk_name(admin, &step.by);
+    }
+    Ok(Timeline { steps })
+}
+
+impl Step {
+    fn new(at_ms: u64, kind: Kind) -> Step {
+        Step {
+            at_ms,
+            at: moment_text(at_ms),
+            kind,
+            ..Step::default()
+        }
+    }
+}
+
+impl RelatedOrder {
+    fn new(event_id: u64, order: OrderId) -> RelatedOrder {
+        RelatedOrder {
+            event_id,
+            order_id: id_text(order.0),
+        }
+    }
+}
+
+fn ticket_number(order: u32, place: Option<u16>) -> String {
+    place.map_or_else(String::new, |place| {
+        TicketId::short(TicketNumber { order, place })
+    })
+}
+
+/// Returns the steps that are stored with the order. The first is its sale.
+fn own_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
+    let at_counter = |at_ms: u64, kind: Kind| {
+        let entry = sale.till_entries(order).find(|entry| entry.at_ms == at_ms);
+        Step {
+            by: entry
+                .map(|entry| entry.tender.clerk.clone())
+                .unwrap_or_default(),
+            ..Step::new(at_ms, kind)
+        }
+    };
+    let origin = if sale.is_imported(order) {
+        Kind::Imported
+    } else {
+        Kind::Sold
+    };
+    let mut steps = vec![at_counter(sale.order(order)?.placed_at_ms, origin)];
+    for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
+        let case = sale.case(order)?;
+        let is_void = sale
+            .till_entries(order)
+            .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
+        let new_seats = case.exchanges.iter().find(|(at, _)| *at == index);
+        let new_date = case.rebooked.iter().find(|it| it.reversal == Some(index));
+        steps.push(Step {
+            reversal: Some(index),
+            detail: String::from(if is_void { "void" } else { "" }),
+            exchange: (new_seats.map(|(_, new)| RelatedOrder::new(event_id, *new)))
+                .or(new_date.map(|it| RelatedOrder::new(it.event.0, it.order))),
+            ..at_counter(reversal.at_ms, Kind::Reversal)
+        });
+    }
+    let payments = sale.till_entries(order).filter(|entry| entry.amount != 0);
+    steps.extend(payments.map(|entry| Step {
+        amount: entry.amount,
+        detail: String::from(if is_credit(entry) { "credit" } else { "" }),
+        method: Some(entry.tender.method.into()),
+        ..at_counter(entry.at_ms, Kind::Payment)
+    }));
+    for place in (0..=u16::MAX).take(sale.issued(order) as usize) {
+        let record = sale.stub(TicketNumber {
+            order: number,
+            place,
+        });
+        let scans = record
+            .into_iter()
+            .flat_map(|record| record.scans.iter().rev());
+        steps.extend(scans.take(SCANS_MAX).map(|scan| Step {
+            ticket: ticket_number(number, Some(place)),
+            detail: scan.gate.clone(),
+            ..Step::new(
+                scan.at_ms,
+                if scan.is_exit {
+                    Kind::Left
+                } else {
+                    Kind::Entered
+                },
+            )
+        }));
+    }
+    Some(steps)
+}
+
+/// Adds what staff did to the order, and names them on its sale and its reversals.
+fn add_staff(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number: u32) {
+    let records = (0..log.records_len()).filter_map(|at| log.record(at));
+    for record in
+        records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8)
+    {
+        let byline = Byline::decode(record.byline.as_slice()).unwrap_or_default();
+        let after = |name: &str| {
+            byline
+                .object
+                .split('/')
+                .skip_while(|part| *part != name)
+                .nth(1)
+        };
+        let named = after("orders").or(after("debts"));
+        let named = named
+            .and_then(|id| requests::id("order_id", id).ok())
+            .map(OrderId);
+        // The ID of a counter's order is the key of the call that placed it.
+        if byline.call[..] == order.0.to_be_bytes() {
+            steps[0].exchange = named
+                .filter(|old| *old != order)
+                .map(|old| RelatedOrder::new(byline.event_id, old));
+            steps[0].by = byline.actor;
+            continue;
+        }
+        if named != Some(order) {
+            continue;
+        }
+        let kind = match CommandKind::from_number(record.kind) {
+            Some(CommandKind::DescribeOrder) => Kind::ContactChanged,
+            Some(CommandKind::ResendOrder) => Kind::Resent,
+            Some(CommandKind::RecordReceipt) => Kind::ReferenceAdded,
+            Some(CommandKind::DescribeTicket) if byline.route.ends_with("/medium") => {
+                Kind::MediumChanged
+            }
+            Some(CommandKind::DescribeTicket) => Kind::Named,
+            Some(CommandKind::ReissueTicket) => Kind::Reissued,
+            Some(CommandKind::SendTicket) => Kind::Transferred,
+            Some(CommandKind::SettleDebts) => Kind::RefundPaid,
+            Some(CommandKind::NoteReversal) if byline.route.ends_with("/note") => {
+                Kind::ReasonEdited
+            }
+            _ => {
+                for step in steps
+                    .iter_mut()
+                    .filter(|it| it.kind == Kind::Reversal && it.at_ms == record.at_ms)
+                {
+                    step.by.clone_from(&byline.actor);
+                }
+                continue;
+            }
+        };
+        let place = after("tickets").and_then(|place| place.parse::<u16>().ok()?.checked_sub(1));
+        steps.push(Step {
+            by: byline.actor,
+            ticket: ticket_number(number, place),
+            ..Step::new(record.at_ms, kind)
+        });
+    }
+}
+
+/// Adds the changes that only the outbox knows of: those by the buyer, and those to the event.
+fn add_announced(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
+    let by_staff = steps.iter().filter(|step| !step.by.is_empty());
+    let by_staff = std::collections::BTreeSet::from_iter(by_staff.map(|step| step.at_ms));
+    let mut has_contact = false;
+    for (_, entry) in entries {
+        let (kind, place) = match entry.what {
+            OutboxTopic::Addressed { .. } if has_contact => (Kind::ContactChanged, None),
+            OutboxTopic::Addressed { .. } => {
+                has_contact = true;
+                continue;
+            }
+            OutboxTopic::CodeChanged { place, cause } => {
+                let kind = match cause {
+                    CodeChange::Replaced => Kind::Reissued,
+                    CodeChange::Given => Kind::Transferred,
+                    CodeChange::Offered { .. } => Kind::Offered,
+                    CodeChange::Withdrawn => Kind::OfferWithdrawn,
+                };
+                (kind, Some(place))
+            }
+            OutboxTopic::HolderNamed { place } => (Kind::Named, Some(place)),
+            OutboxTopic::EventMoved => (Kind::EventMoved, None),
+            OutboxTopic::EventCancelled => (Kind::EventCancelled, None),
+            _ => continue,
+        };
+        if !by_staff.contains(&entry.at_ms) {
+            steps.push(Step {
+                ticket: ticket_number(entry.subject, place),
+                ..Step::new(entry.at_ms, kind)
+            });
+        }
+    }
+}
+
+fn topic(topic: OutboxTopic) -> &'static str {
+    use OutboxTopic::*;
+    match topic {
+        _ if topic.is_for_guest() => "recipient",
+        Placed | Addressed { .. } => "confirmation",
+        Returned { .. } | Reversed { .. } => "refund",
+        PaymentChanged => "payment",
+        EventMoved => "event_moved",
+        EventCancelled => "event_cancelled",
+        Invoiced { .. } => "invoice",
+        _ => "ticket",
+    }
+}

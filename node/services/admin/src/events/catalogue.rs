@@ -1,0 +1,143 @@
+//! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
+
+use cluster::map::SaleEntry;
+use domain::Feature;
+use domain::venue::SectionPlan;
+use onsale_api::listing::Listing;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::{CataloguePage, PlanFile};
+use onsale_api::time_zone::Zone;
+use onsale_engine::catalogue::{self, Fault, Viewer};
+use onsale_engine::performance::Performance;
+use proto::channel::v1::SearchEventsRequest;
+use proto::log::v1::PutListing;
+use proto::log::v1::map_change::Change;
+
+use crate::Admin;
+use crate::erased::apart;
+use crate::refusals::map_failed;
+
+impl Admin {
+    pub async fn search_catalogue(
+        &self,
+        request: SearchEventsRequest,
+        by: &Operator,
+    ) -> Answer<CataloguePage> {
+        // The page of a series must show what was just done to it.
+        let uncached = catalogue::Catalogue::default();
+        let source = if request.series_id == 0 {
+            &self.catalogue
+        } else {
+            &uncached
+        };
+        let found = source.search(
+            self.parts.place.as_ref(),
+            &request,
+            Viewer::default(),
+            |event| by.knows(&event.organiser),
+        );
+        let found = found
+            .await
+            .map_err(|Fault(field, why)| Problem::bad_request(format!("{field}: {why}")))?;
+        Ok(CataloguePage {
+            events: found.events.into_iter().map(Into::into).collect(),
+            next_page: Some(found.next_page_token).filter(|token| !token.is_empty()),
+            total: found.total,
+            events_unread: found.events_unread,
+        })
+    }
+
+    pub fn read_listing(&self, event_id: u64) -> Answer<Listing> {
+        let zone = self.zone_of(&self.entry(event_id)?);
+        let map = self.parts.cluster.map();
+        let stored = map.listings.get(&event_id);
+        let mut listing = stored
+            .map(|stored| Listing::from(catalogue::listing(&stored.0)))
+            .unwrap_or_default();
+        if zone.is_some() || stored.is_some() {
+            listing.zone = zone.unwrap_or_default().name().to_owned();
+        }
+        Ok(listing)
+    }
+
+    pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
+        let entry = self.entry(put.sale_id)?;
+        self.require_feature(Feature::Listings)?;
+        if put.texts.iter().any(|text| !text.names.is_empty()) {
+            self.require_feature(Feature::Branding)?;
+        }
+        self.check_pictures(&put, &entry.organiser)?;
+        // Writing back a listing that was read must not turn an inferred zone into a chosen one.
+        if put.zone.is_empty() || put.zone == self.zone(put.sale_id).name() {
+            let listed = Some(self.listed_zone(put.sale_id));
+            put.zone = listed
+                .filter(|zone| zone != "UTC" && entry.details.zone.is_empty())
+                .unwrap_or_default();
+        }
+        let changed = self.parts.cluster.change_map(Change::PutListing(put)).await;
+        changed.map_err(map_failed)?;
+        self.read_listing(entry.sale_id)
+    }
+
+    fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
+        let map = self.parts.cluster.map();
+        let mut ids = put.media.iter().map(|medium| &medium.upload_id);
+        match ids.find(|id| {
+            !id.is_empty()
+                && map
+                    .upload(id)
+                    .is_none_or(|upload| upload.organiser != organiser)
+        }) {
+            Some(id) => Err(Problem::bad_request(format!(
+                "media.upload: the event's organiser has no upload {id:?}. See `onsale ctl uploads list`"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    pub fn performance(&self, event_id: u64) -> Answer<Performance> {
+        let performance = Performance::in_map(&self.parts.cluster.map(), event_id);
+        Ok(performance.ok_or_else(|| Problem::unknown_event(event_id))?)
+    }
+
+    pub fn zone(&self, event_id: u64) -> Zone {
+        self.performance(event_id).unwrap_or_default().zone
+    }
+
+    /// Returns `None` if nothing says where the event takes place.
+    pub(crate) fn zone_of(&self, entry: &SaleEntry) -> Option<Zone> {
+        onsale_api::performance::zone_of(&entry.details, &self.listed_zone(entry.sale_id))
+    }
+
+    pub(crate) fn listed_zone(&self, event_id: u64) -> String {
+        let map = self.parts.cluster.map();
+        map.listings
+            .get(&event_id)
+            .map(|stored| stored.0.zone.clone())
+            .unwrap_or_default()
+    }
+
+    pub async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {
+        let replica = self.replica(event_id)?;
+        let stage = self.look(&replica, |sale, _| {
+            sale.venue()
+                .sections
+                .iter()
+                .find_map(|section| match *section {
+                    SectionPlan::Seated {
+                        focal_x, focal_y, ..
+                    } => Some(format!(
+                        "{},{}",
+                        f64::from(focal_x) / 10.0,
+                        f64::from(focal_y) / 10.0
+                    )),
+                    SectionPlan::General { .. } => None,
+                })
+        });
+        let (stage, map) = (stage.await?, self.read_layout(event_id).await?.map);
+        let plan = apart(move || serde_json::from_slice(&plan::write(&map))).await?;
+        let plan = plan.map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        Ok(PlanFile { plan, stage })
+    }
+}

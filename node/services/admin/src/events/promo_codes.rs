@@ -1,0 +1,277 @@
+//! Generates, imports, removes and reports the promo codes that an event keeps beside its price list.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::price::List;
+use domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
+use domain::rejection::Rejection;
+use domain::{Feature, PriceList, Sale};
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
+use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
+use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_reports::Table;
+use onsale_reports::promo_codes::{COLUMNS, CodeReport};
+use tokio::sync::OwnedMutexGuard;
+use units::text::{find, fold};
+
+use crate::Admin;
+use crate::erased::apart;
+use crate::money::reports::LOOKED_AT;
+
+/// The codes of one rule or ticket type, locked for a change that the caller may make.
+pub(crate) struct Editing {
+    event_id: u64,
+    target: Target,
+    prices: Arc<PriceList>,
+    added: AddedCodes,
+    turn: OwnedMutexGuard<()>,
+}
+
+impl Admin {
+    pub async fn generate_codes(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: GenerateCodes,
+    ) -> Answer<CodesAdded> {
+        let editing = self
+            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
+            .await?;
+        // A waiting room publishes the seed of its event's ID, so this one belongs to no event.
+        let secret = self.seed(!event_id, key).await?.0;
+        let make = move || {
+            let codes = generate(&secret, &ask.prefix.unwrap_or_default(), ask.count)?;
+            Ok(CodeFile {
+                codes,
+                ..CodeFile::default()
+            })
+        };
+        self.add_codes(editing, Some(key), make).await
+    }
+
+    pub async fn import_codes(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: ImportCodes,
+        file: Bytes,
+    ) -> Answer<CodesAdded> {
+        let editing = self
+            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
+            .await?;
+        let key = (!ask.dry_run).then_some(key);
+        self.add_codes(editing, key, move || read_file(&file, &ask))
+            .await
+    }
+
+    /// Adds the codes that `make` returns. Without a key, it only reports what it would add.
+    pub(crate) async fn add_codes(
+        &self,
+        editing: Editing,
+        key: Option<IdempotencyKey>,
+        make: impl FnOnce() -> Result<CodeFile, Problem> + Send + 'static,
+    ) -> Answer<CodesAdded> {
+        let Editing {
+            event_id,
+            target,
+            prices,
+            added,
+            turn: _turn,
+        } = editing;
+        // The closure drops `added`. While it lives, the sale would have to copy all codes to add one.
+        let prepare = move || {
+            let who = target.who_in(&prices.list).ok_or_else(|| {
+                conflict(format!(
+                    "{} needs no promo code. Add `uses_per_code = 1` to it in the price list, and set the list first",
+                    named(&target)
+                ))
+            })?;
+            let CodeFile {
+                codes,
+                duplicates,
+                notes,
+            } = make()?;
+            let known = added.0.get(&target);
+            let new = codes
+                .keys()
+                .filter(|key| known.is_none_or(|it| !it.contains_key(*key)))
+                .count();
+            if added.count() + new > ADDED_MAX {
+                return Err(conflict(format!(
+                    "an event can have {ADDED_MAX} generated and imported codes, and this one has {}. Remove some first",
+                    added.count()
+                )));
+            }
+            let response = CodesAdded {
+                codes: codes.values().map(|code| display(code)).collect(),
+                added: new,
+                duplicates,
+                uses_per_code: who.code_limit(),
+                notes,
+            };
+            Ok((Service::AddCodes { target, codes }, response))
+        };
+        let (command, response) = self.parse(event_id, prepare).await??;
+        if let Some(key) = key {
+            self.command(event_id, key, command.into()).await?;
+        }
+        Ok(response)
+    }
+
+    pub async fn remove_codes(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: RemoveCodes,
+    ) -> Answer<CodesRemoved> {
+        if ask.all != ask.codes.is_empty() {
+            return Err(Problem::bad_request("set either `codes` or `all`").into());
+        }
+        let editing = self
+            .edit_codes(by, event_id, code_target(&ask.rule, &ask.ticket_type)?)
+            .await?;
+        let Editing {
+            target,
+            prices,
+            added,
+            turn: _turn,
+            ..
+        } = editing;
+        let prepare = move || {
+            let keys: BTreeSet<String> = ask.codes.iter().map(|code| fold(code)).collect();
+            let mut listed = target
+                .who_in(&prices.list)
+                .into_iter()
+                .flat_map(|who| &who.codes);
+            if let Some(code) = listed.find(|code| keys.contains(&fold(code))) {
+                return Err(conflict(format!(
+                    "the code {:?} is written in the price list. Remove it there, and set the list again",
+                    display(code)
+                )));
+            }
+            let known = added.0.get(&target).cloned().unwrap_or_default();
+            let found = keys.iter().filter(|key| known.contains_key(*key)).count();
+            let response = CodesRemoved {
+                removed: if ask.all { known.len() } else { found },
+                unknown: ask
+                    .codes
+                    .into_iter()
+                    .filter(|code| !known.contains_key(&fold(code)))
+                    .collect(),
+            };
+            let keys = (!ask.all).then(|| keys.into_iter().collect());
+            Ok((Service::RemoveCodes { target, keys }, response))
+        };
+        let (command, response) = self.parse(event_id, prepare).await??;
+        self.command(event_id, key, command.into()).await?;
+        Ok(response)
+    }
+
+    pub(crate) async fn edit_codes(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        (kind, typed): (TargetKind, &str),
+    ) -> Answer<Editing> {
+        self.require_feature(Feature::PromoCodeUses)?;
+        let (prices, added) = self.report(event_id, codes_of).await??;
+        let mut ids: Vec<&str> = match kind {
+            TargetKind::Rule => prices.list.limits.iter().map(|it| &*it.id).collect(),
+            TargetKind::TicketType => prices.list.types.iter().map(|it| &*it.id).collect(),
+        };
+        // A change of leader can let a list drop a rule while its codes are being added.
+        let orphans = added
+            .0
+            .keys()
+            .filter(|it| it.kind == kind && it.who_in(&prices.list).is_none());
+        ids.extend(orphans.map(|it| &*it.id));
+        let at = find(ids.iter().copied(), typed).ok_or_else(|| {
+            Problem::bad_request(format!(
+                "the price list has no {} {typed:?}. Add it, or use one of {ids:?}",
+                noun(kind)
+            ))
+        })?;
+        let (target, turn) = (
+            Target::new(kind, ids[at]),
+            self.lock_codes(by, event_id, ids[at]).await?,
+        );
+        let (prices, added) = self.report(event_id, codes_of).await??;
+        Ok(Editing {
+            event_id,
+            target,
+            prices,
+            added,
+            turn,
+        })
+    }
+
+    /// Refuses a price list under which added codes would stop working. The caller holds the event's lock.
+    pub(crate) async fn must_keep_codes(&self, event_id: u64, new: &List) -> Answer<()> {
+        let added = self.report(event_id, |sale, _| sale.added_codes()).await?;
+        match added.0.iter().find(|(target, _)| target.who_in(new).is_none()) {
+            None => Ok(()),
+            Some((target, codes)) => Err(conflict(format!(
+                "{} has generated or imported promo codes ({}), but the new price list omits it or offers it without a \
+                 code. Keep it with its `uses_per_code`, or first run `onsale ctl codes remove {event_id} --{} {:?} --all`",
+                named(target),
+                codes.len(),
+                noun(target.kind).replace(' ', "-"),
+                target.id
+            )).into()),
+        }
+    }
+
+    pub async fn code_report(&self, event_id: u64) -> Answer<Table> {
+        let (replica, event) = self.event_facts(event_id).await?;
+        let (prices, added) = self.look(&replica, codes_of).await??;
+        let mut report = apart(move || CodeReport::new(prices, &added)).await?;
+        for first in (0..event.orders).step_by(LOOKED_AT as usize) {
+            let numbers = first..event.orders.min(first + LOOKED_AT);
+            let step = self.look(&replica, move |sale, _| {
+                numbers.for_each(|number| report.add_order(sale, number));
+                report
+            });
+            report = step.await?;
+        }
+        let mut rows = Vec::new();
+        loop {
+            let step = self.look(&replica, move |sale, _| {
+                let rows: Vec<_> = (0..LOOKED_AT)
+                    .map_while(|_| report.next_row(sale))
+                    .collect();
+                (report, rows)
+            });
+            let more;
+            (report, more) = step.await?;
+            if more.is_empty() {
+                let about = self.about("code-usage", Some(&event));
+                return Ok(apart(move || Table::new(about, &COLUMNS, rows)).await?);
+            }
+            rows.extend(more);
+        }
+    }
+}
+
+fn codes_of(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes), Problem> {
+    let (_, prices) = sale
+        .price_list()
+        .ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
+    Ok((prices, sale.added_codes()))
+}
+
+fn named(target: &Target) -> String {
+    format!("the {} {:?}", noun(target.kind), target.id)
+}
+
+fn conflict(why: String) -> Problem {
+    Problem::new(Reason::Conflict, why)
+}

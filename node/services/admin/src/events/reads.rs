@@ -1,0 +1,411 @@
+//! What is read of events: lists from the cluster map, the rest from this node's replica.
+
+use actors::SaleHandle;
+use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
+use actors::sales::encode_sale;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use cluster::map::{SaleEntry, SaleState};
+use domain::change::SeatState;
+use domain::ids::{Revision, SaleId};
+use domain::rules::SaleRules;
+use domain::{Feature, Purpose};
+use futures::{StreamExt as _, stream};
+use onsale_api::operation::{Answer, Dump, Layout, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::rejection::phase_name;
+use onsale_api::requests::{Channel, Rules, Span};
+use onsale_api::responses::{self, Feed};
+use onsale_api::text::moment_text;
+use onsale_api::timestamp;
+use onsale_engine::routing::Router as _;
+use prost::Message as _;
+use proto::channel::v1::SeatMap;
+use serde_json::{Value, json};
+
+use crate::Admin;
+use crate::refusals::unfinished;
+use crate::seats::places;
+
+impl Admin {
+    pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
+        let map = self.parts.cluster.map();
+        let entry = map.sales.get(&event_id).cloned();
+        entry.ok_or_else(|| Problem::unknown_event(event_id))
+    }
+
+    /// This node's replica, or which node to ask while there is none or it still catches up.
+    pub fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
+        let place = &self.parts.place;
+        if let Some(handle) = place.placed(SaleId(event_id))
+            && place.has_caught_up(&handle)
+        {
+            return Ok(handle);
+        }
+        let entry = self.entry(event_id)?;
+        if entry.state == SaleState::Reserved {
+            return Err(unfinished(event_id).into());
+        }
+        Err(self.at_leader(entry.group))
+    }
+
+    /// Returns the finished events that a caller may know of, the newest first.
+    pub fn events_known_to(&self, by: &Operator) -> Vec<SaleEntry> {
+        let map = self.parts.cluster.map();
+        let known =
+            |sale: &&SaleEntry| sale.state != SaleState::Reserved && by.knows(&sale.organiser);
+        map.sales.values().rev().filter(known).cloned().collect()
+    }
+
+    pub fn list_events(&self) -> responses::EventList {
+        let map = self.parts.cluster.map();
+        responses::EventList {
+            events: map.sales.values().map(|sale| self.view(sale)).collect(),
+        }
+    }
+
+    /// Returns up to `count` of a caller's events from an ID on, and the ID of the next one.
+    pub fn event_page(
+        &self,
+        by: &Operator,
+        from: u64,
+        count: usize,
+    ) -> (Vec<responses::EventEntry>, Option<u64>) {
+        let map = self.parts.cluster.map();
+        let mut known = map
+            .sales
+            .range(from..)
+            .filter(|(_, sale)| by.knows(&sale.organiser));
+        let events = known.by_ref().take(count).map(|(_, sale)| self.view(sale));
+        (events.collect(), known.next().map(|(id, _)| *id))
+    }
+
+    pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
+        let moving = self
+            .parts
+            .cluster
+            .map()
+            .stays
+            .get(&sale.sale_id)
+            .and_then(|it| it.moving);
+        let (zone, details) = (self.zone_of(sale), &sale.details);
+        let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
+        let zone = zone.unwrap_or_default();
+        let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
+        responses::EventEntry {
+            moving: moving.map(crate::events::moves::view),
+            event_id: sale.sale_id,
+            name: sale.name.clone(),
+            venue: sale.venue.clone(),
+            organiser: sale.organiser.clone(),
+            starts_at: (sale.starts_at_ms != 0).then(|| timestamp::show(sale.starts_at_ms)),
+            starts_at_local: local(sale.starts_at_ms),
+            time_zone: has_zone.then(|| zone.name().to_owned()),
+            address: Some(details.address.clone()).filter(|address| !address.is_empty()),
+            season: Some(details.season.clone()).filter(|season| !season.is_empty()),
+            ends_at: local(details.ends_at_ms),
+            sale_opens_at: local(details.sale_opens_at_ms),
+            sale_closes_at: local(details.sale_closes_at_ms),
+            series_id: self.parts.cluster.map().series_of(sale.sale_id),
+            test_mode: sale.test_mode,
+            state: match sale.state {
+                SaleState::Reserved => "reserved",
+                SaleState::Opened => "opened",
+                SaleState::Closed => "closed",
+            }
+            .into(),
+            group: sale.group,
+            leader: self.parts.cluster.leader(sale.group),
+        }
+    }
+
+    /// Returns once this node's copy has everything that was acknowledged. A follower refers to its leader.
+    pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
+        let proof = self.replica(event_id)?.prove().await;
+        proof.map(drop).map_err(|failure| self.read_failed(failure))
+    }
+
+    pub async fn summary(&self, event_id: u64) -> Answer<responses::EventSummary> {
+        let handle = self.replica(event_id)?;
+        let entry = self.entry(event_id)?;
+        let summary = handle.summary().await;
+        let summary = summary.map_err(|failure| self.read_failed(failure))?;
+        let remarks = handle.remarks().await;
+        let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
+        let counts = summary.counts;
+        let seats = responses::SeatCounts {
+            total: [counts.free, counts.held, counts.sold, counts.blocked]
+                .into_iter()
+                .map(u64::from)
+                .sum(),
+            free: counts.free.into(),
+            held: counts.held.into(),
+            sold: counts.sold.into(),
+            blocked: counts.blocked.into(),
+        };
+        Ok(responses::EventSummary {
+            entry: self.view(&entry),
+            phase: phase_name(summary.phase).into(),
+            seats,
+            holds: counts.holds as u64,
+            orders: counts.orders as u64,
+            rules: rules(&summary.rules),
+            revision: summary.revision.0,
+            applied_index: summary.applied_index,
+            digest: format!("{:016x}", summary.digest),
+            frozen: summary.frozen.as_ref().map(frost),
+            cancelled: remarks.is_cancelled,
+            has_waiting_room: remarks.has_waiting_room,
+            note: remarks.note,
+            stage: None,
+            plan_warnings: Vec::new(),
+        })
+    }
+
+    pub async fn read_blocked(&self, event_id: u64) -> Answer<responses::Blocked> {
+        let remarks = self.replica(event_id)?.remarks().await;
+        let remarks = remarks.map_err(|failure| self.read_failed(failure))?;
+        let map = self.read_layout(event_id).await?.map;
+        let any_sold = remarks.including_sold != remarks.purposes;
+        let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
+        let purposes = remarks.purposes.into_iter();
+        let purposes: Vec<responses::Kept> = purposes.map(|purpose| kept(purpose, &map)).collect();
+        let named: u64 = purposes.iter().map(|kept| kept.seats).sum();
+        let seats = u64::from(remarks.blocked);
+        Ok(responses::Blocked {
+            event_id,
+            seats,
+            without_purpose: seats.saturating_sub(named),
+            purposes,
+            including_sold: including_sold.map(|purpose| kept(purpose, &map)).collect(),
+        })
+    }
+
+    pub async fn read_layout(&self, event_id: u64) -> Answer<Layout> {
+        let handle = self.replica(event_id)?;
+        let packed = handle.layout().await;
+        let packed = packed.map_err(|failure| self.read_failed(failure))?;
+        let (etag, map) = plan::layout_from_bytes(&packed)
+            .map_err(|fault| Problem::new(Reason::Internal, fault.to_string()))?;
+        Ok(Layout { etag, map })
+    }
+
+    pub async fn read_seats(&self, event_id: u64, linear: bool) -> Answer<responses::Seats> {
+        let handle = self.replica(event_id)?;
+        let seats = handle.seats(linear).await;
+        let seats = seats.map_err(|failure| self.read_failed(failure))?;
+        Ok(seats_view(event_id, &seats))
+    }
+
+    pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
+        let handle = self.replica(event_id)?;
+        self.must_be_current(event_id)?;
+        let stale = self.parts.cluster.clone().until_stale(handle.group());
+        match handle.watch(Revision(from)).await {
+            Ok(feed) => Ok(following(feed).take_until(stale).boxed()),
+            Err(WatchFailure::Compacted) => Err(Problem::new(
+                Reason::Compacted,
+                "the changes after that revision are no longer available. Fetch the seats \
+                 again",
+            )
+            .with("from", from)
+            .into()),
+            Err(WatchFailure::FromTheFuture) => Err(Problem::new(
+                Reason::Conflict,
+                "this node has not reached that revision yet",
+            )
+            .with("from", from)
+            .into()),
+            Err(WatchFailure::Stopped) => Err(crate::refusals::no_leader()),
+        }
+    }
+
+    /// Refuses to stream an event from a stale replica, which a client could not tell from a quiet one.
+    #[doc(hidden)]
+    pub fn must_be_current(&self, event_id: u64) -> Answer<()> {
+        if self.parts.cluster.is_stale(self.replica(event_id)?.group()) {
+            let why = "this node has lost contact with the event's leader. Use another node";
+            return Err(Problem::new(Reason::NoLeader, why).into());
+        }
+        Ok(())
+    }
+
+    pub async fn dump_replica(&self, event_id: u64) -> Answer<Dump> {
+        let Some(handle) = self.parts.place.sales.get(SaleId(event_id)) else {
+            self.entry(event_id)?;
+            return Err(Problem::new(
+                Reason::NoReplicaHere,
+                "this node has no replica of the event's group. Use another node",
+            )
+            .into());
+        };
+        let layout = handle.layout().await;
+        let layout = layout.map_err(|failure| self.read_failed(failure))?;
+        let exported = handle.export().await;
+        let exported = exported.map_err(|failure| self.read_failed(failure))?;
+        let applied_index = exported.applied_index;
+        let bytes = encode_sale(SaleId(event_id), layout, &exported).encode_to_vec();
+        Ok(Dump {
+            applied_index,
+            bytes: bytes.into(),
+        })
+    }
+
+    pub async fn belief(&self, event_id: u64) -> Answer<Value> {
+        let handle = self.replica(event_id)?;
+        let summary = handle.summary().await;
+        let summary = summary.map_err(|failure| self.read_failed(failure))?;
+        Ok(belief(self.parts.cluster.node_id(), event_id, &summary))
+    }
+}
+
+fn kept(purpose: Purpose, map: &SeatMap) -> responses::Kept {
+    let house_seats = purpose.is_house();
+    let Purpose { name, seats } = purpose;
+    let spans = seats.iter().map(|run| Span {
+        section: run.section,
+        seat: run.first,
+        count: u32::from(run.count),
+    });
+    responses::Kept {
+        purpose: name,
+        house_seats,
+        seats: seats.iter().map(|run| u64::from(run.count)).sum(),
+        spans: spans.collect(),
+        places: places(map, &seats),
+    }
+}
+
+fn belief(node_id: u64, event_id: u64, summary: &Summary) -> Value {
+    let Summary {
+        phase,
+        counts,
+        revision,
+        applied_index,
+        digest,
+        now_ms,
+        next_deadline_ms,
+        rules: _,
+        frozen,
+        leads,
+        waiting_commands,
+        in_flight,
+    } = summary;
+    json!({
+        "node_id": node_id,
+        "event_id": event_id,
+        "phase": phase_name(*phase),
+        "leads_in_term": leads,
+        "revision": revision.0,
+        "applied_index": applied_index,
+        "digest": format!("{digest:016x}"),
+        "log_time": moment_text(*now_ms),
+        "next_deadline": next_deadline_ms.map(onsale_api::text::moment_text),
+        "waiting_commands": waiting_commands,
+        "proposals_in_flight": in_flight,
+        "free": counts.free,
+        "held": counts.held,
+        "sold": counts.sold,
+        "blocked": counts.blocked,
+        "holds": counts.holds,
+        "orders": counts.orders,
+        "remembered_keys": counts.remembered,
+        "frozen": frozen.as_ref().map(frost),
+    })
+}
+
+pub(crate) fn frost(frost: &FreezeState) -> String {
+    let FreezeState {
+        log_index,
+        command,
+        why,
+    } = frost;
+    format!("command {command} of entry {log_index}: {why}")
+}
+
+fn rules(rules: &SaleRules) -> Rules {
+    let SaleRules {
+        hold_ttl_ms,
+        hold_life_max_ms,
+        buyer_limit,
+        hold_seats_max,
+        shared_buyers,
+        test_mode: _,
+        channels,
+    } = rules;
+    Rules {
+        hold_ttl_s: hold_ttl_ms / 1000,
+        hold_life_max_s: hold_life_max_ms / 1000,
+        buyer_limit: *buyer_limit,
+        hold_seats_max: *hold_seats_max,
+        shared_buyers: *shared_buyers,
+        channels: channels
+            .iter()
+            .map(|rules| Channel {
+                channel: rules.channel.0,
+                floor: rules.floor,
+                cap: (rules.cap != u32::MAX).then_some(rules.cap),
+                hold_ttl_s: rules.hold_ttl_ms / 1000,
+            })
+            .collect(),
+    }
+}
+
+fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
+    let plane = |bytes: &Bytes| STANDARD.encode(bytes);
+    let sections = seats.sections.iter().enumerate();
+    responses::Seats {
+        event_id,
+        revision: seats.revision.0,
+        applied_index: seats.applied_index,
+        sections: sections
+            .map(|(section, seats)| responses::SectionSeats {
+                section: section as u32,
+                seat_count: seats.seat_count,
+                held: plane(&seats.held),
+                sold: plane(&seats.sold),
+                blocked: plane(&seats.blocked),
+                capacity: seats.capacity,
+                held_count: seats.held_count,
+                sold_count: seats.sold_count,
+                blocked_count: seats.blocked_count,
+            })
+            .collect(),
+    }
+}
+
+/// The changes as they come. A feed that has failed has ended.
+fn following(feed: ChangeFeed) -> Feed {
+    let next = |mut feed: ChangeFeed| async move {
+        let changes = feed.next().await.ok()?;
+        let told = responses::Changes {
+            revision: changes.last().map_or(0, |change| change.revision.0),
+            changes: changes.iter().filter_map(seats_change).collect(),
+        };
+        Some((told, feed))
+    };
+    stream::unfold(feed, next).fuse().boxed()
+}
+
+fn seats_change(change: &WatchedChange) -> Option<responses::SeatsChange> {
+    let (run, from, to) = change.seats?;
+    Some(responses::SeatsChange {
+        revision: change.revision.0,
+        at_ms: change.at_ms,
+        section: run.section,
+        first: run.first,
+        count: run.count,
+        from: seat_state(from).into(),
+        to: seat_state(to).into(),
+    })
+}
+
+fn seat_state(state: SeatState) -> &'static str {
+    match state {
+        SeatState::Free => "free",
+        SeatState::Held => "held",
+        SeatState::Sold => "sold",
+        SeatState::Blocked => "blocked",
+    }
+}

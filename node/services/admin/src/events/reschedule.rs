@@ -1,0 +1,313 @@
+//! Changes an event's details. Every request for another date or venue ends here.
+//!
+//! All checks come first. One write to the cluster map then decides the change, and `schedule` carries it into the sale:
+//! at once, or in the background if this request is interrupted.
+
+use std::sync::Arc;
+
+use cluster::map::SaleEntry;
+use domain::after_sale::EventStatus;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::policy::Policy;
+use domain::rejection::Rejection;
+use domain::{Feature, Sale};
+use onsale_api::operation::{Answer, EventChange, Operator};
+use onsale_api::performance::{self, Details};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::Postpone;
+use onsale_api::responses::ChangedEvent;
+use onsale_api::time_zone::Zone;
+use prices::policy::missed_rules;
+use proto::log::v1::{Rescheduling, SaleDetails};
+use serde_json::Value;
+use units::text::same_in_order;
+
+use crate::Admin;
+use crate::commands::step;
+
+/// How long buyers can ask for a refund if the event has no start ahead of it.
+const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
+
+/// The sale before the change.
+struct Before {
+    policy: Arc<Policy>,
+    status: EventStatus,
+    has_buyers: bool,
+    is_over: bool,
+    moves: u32,
+}
+
+impl Before {
+    fn of(sale: &Sale, now_ms: u64) -> Before {
+        Before {
+            policy: Arc::clone(sale.policy()),
+            status: sale.desk().fate,
+            has_buyers: sale.orders_placed() > 0 || sale.counts().holds > 0,
+            is_over: sale.event_ends_ms().is_some_and(|at_ms| at_ms <= now_ms),
+            moves: sale.desk().schedule.map_or(0, |schedule| schedule.moves),
+        }
+    }
+
+    fn offers_refunds_until(&self, until_ms: u64) -> bool {
+        matches!(self.status, EventStatus::Postponed { answer_until_ms, .. } if answer_until_ms == until_ms)
+    }
+}
+
+impl Admin {
+    /// Changes an event. A new date or venue moves what depends on it, notifies the buyers and offers them a refund.
+    /// Repeating a change does none of this again.
+    pub async fn change(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        change: EventChange,
+    ) -> Answer<ChangedEvent> {
+        let has_details = change.details != Details::default();
+        self.require_feature(if has_details {
+            Feature::Schedules
+        } else {
+            Feature::EventEditing
+        })?;
+        // Its creation is finished by repeating it as it was.
+        self.must_be_finished(event_id).await?;
+        self.leading_replica(event_id)?;
+        let _turn = self.editing.lock(event_id).await;
+        self.change_locked(by, event_id, key, change).await
+    }
+
+    /// Does the work of `change`. The caller has checked the log level, and holds the event's lock.
+    pub(crate) async fn change_locked(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        change: EventChange,
+    ) -> Answer<ChangedEvent> {
+        let old = self.entry(event_id)?;
+        let mut new = self.changed(&old, &change)?;
+        // A new name or organiser needs nothing of the sale, which may be frozen.
+        if change.details == Details::default()
+            && change.starts_at.is_none()
+            && change.venue.is_none()
+            && change.refund_until.is_none()
+        {
+            let entry = self.view(&new);
+            self.describe(new, false).await?;
+            return Ok(ChangedEvent {
+                entry,
+                ..ChangedEvent::default()
+            });
+        }
+        let zone = self.zone_of(&new).unwrap_or_default();
+        let before = self.report(event_id, Before::of).await?;
+        let asked_ms = self.asked_deadline(&change, &new, &before, &zone)?;
+        let policy = self.policy_for(&new, &before.policy).await?;
+        if new.starts_at_ms != old.starts_at_ms {
+            let now_ms = self.confirmed_ms() as i64;
+            let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
+            if is_past && old.starts_at_ms > now_ms && before.has_buyers && !change.is_correction {
+                return Err(Problem::bad_request(format!("starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
+                     then, use `onsale ctl events change --correction`", zone.show(new.starts_at_ms))).into());
+            }
+            self.check_funded_start(by, event_id, new.starts_at_ms)
+                .await?;
+            if before.has_buyers || asked_ms.is_some() {
+                check_entry((&before.policy, &old), (&policy, &new))?;
+            }
+        }
+        let moved = movement(
+            &old,
+            &new,
+            change.is_correction || before.is_over && new.starts_at_ms == old.starts_at_ms,
+        )
+        .or_else(|| {
+            // Another deadline announces the last change again.
+            let is_new = !before.offers_refunds_until(asked_ms?);
+            is_new.then(|| old.details.last_move.clone().unwrap_or_default())
+        });
+        let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
+        let until_ms = asked_ms.unwrap_or(if starts_at_ms > now_ms {
+            starts_at_ms
+        } else {
+            now_ms + REFUND_PERIOD_MS
+        });
+        let notifies =
+            moved.is_some() && before.has_buyers && before.status != EventStatus::Cancelled;
+        let mut warnings = Vec::new();
+        let is_elsewhere = !change.is_correction
+            && !old.venue.is_empty()
+            && !same_in_order(&old.venue, &new.venue);
+        if is_elsewhere && change.details.address.is_none() && !old.details.address.is_empty() {
+            new.details.address.clear();
+            warnings.push(format!(
+                "the old venue's address, {:?}, was removed. Set the new one",
+                old.details.address
+            ));
+        }
+        if new.starts_at_ms == old.starts_at_ms {
+            let [was, is] = [&self.zone(event_id), &zone].map(|zone| zone.show(new.starts_at_ms));
+            if was != is && starts_at_ms > 0 {
+                warnings.push(format!(
+                    "the event has not moved, but its start now reads {is} instead of {was}"
+                ));
+            }
+        } else if policy.entry == before.policy.entry
+            && policy
+                .entry
+                .ways
+                .iter()
+                .any(|rule| rule.from_ms > 0 || rule.until_ms > 0)
+        {
+            warnings.push(
+                "the entry rules and time slots have not moved: check that they suit the new date"
+                    .into(),
+            );
+        }
+        let keeps_details = self.has_feature(Feature::Schedules);
+        if !keeps_details {
+            new.details = SaleDetails::default();
+        } else if let Some(moved) = moved {
+            let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
+            new.details.last_move = Some(Rescheduling {
+                number: last.max(before.moves) + 1,
+                refund_until_ms: until_ms,
+                ..moved
+            });
+        }
+
+        self.describe(new, change.details.time_zone.is_some())
+            .await?;
+        self.sync_files(event_id).await?;
+        self.sync_schedule(event_id).await?;
+        // This has no effect if the schedule has already made the same offer.
+        if asked_ms.is_some() || notifies && !keeps_details {
+            let postpone = Service::PostponeEvent {
+                starts_at_ms,
+                answer_until_ms: until_ms,
+            };
+            self.serve(event_id, step(key, 3), postpone).await?;
+        }
+        warnings.extend(
+            self.change_warnings(event_id, notifies)
+                .await
+                .unwrap_or_default(),
+        );
+        Ok(ChangedEvent {
+            warnings,
+            entry: self.view(&self.entry(event_id)?),
+            refund_until: notifies.then(|| zone.local(until_ms as i64).to_string()),
+            entry_rules_moved: policy.entry != before.policy.entry,
+        })
+    }
+
+    /// Changes the start with a given deadline for refunds, and reports the event's returns.
+    pub async fn postpone(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        ask: Postpone,
+    ) -> Answer<Value> {
+        let change = EventChange {
+            starts_at: Some(ask.starts_at),
+            refund_until: Some(("answer_until", ask.answer_until)),
+            ..EventChange::default()
+        };
+        self.change(by, event_id, key, change).await?;
+        self.returns(event_id).await
+    }
+
+    fn changed(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
+        let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.listed_zone(old.sale_id));
+        let (starts_at_ms, details) =
+            change
+                .details
+                .change(starts_at, old.starts_at_ms, &old.details, &listed_zone)?;
+        let (change, old) = (change.clone(), old.clone());
+        Ok(SaleEntry {
+            name: change.name.unwrap_or(old.name),
+            venue: change.venue.unwrap_or(old.venue),
+            organiser: change.organiser.unwrap_or(old.organiser),
+            starts_at_ms,
+            details,
+            ..old
+        })
+    }
+
+    fn asked_deadline(
+        &self,
+        change: &EventChange,
+        new: &SaleEntry,
+        before: &Before,
+        zone: &Zone,
+    ) -> Result<Option<u64>, Problem> {
+        let Some((field, text)) = &change.refund_until else {
+            return Ok(None);
+        };
+        let (until_ms, now_ms) = (performance::read(zone, field, text)?, self.now_ms() as i64);
+        // An event that is under way can still change its venue.
+        let has_limit =
+            new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
+        if until_ms < now_ms || has_limit && until_ms > new.starts_at_ms {
+            return Err(Problem::bad_request(format!(
+                "{field}: must be between now and the new start time"
+            )));
+        }
+        if before.status == EventStatus::Cancelled {
+            return Err(Problem::rejected(Rejection::EventCancelled));
+        }
+        Ok(Some(until_ms as u64))
+    }
+
+    async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<String>> {
+        let mut warnings = self.file_warnings(event_id).await?;
+        let destinations = self
+            .report(event_id, |sale, _| sale.desk().positions.len())
+            .await?;
+        let can_send = !self.parts.settings.destinations.is_empty()
+            || self.sends_email(&self.entry(event_id)?.organiser);
+        if notifies && (destinations == 0 || !can_send) {
+            warnings.push(
+                "the event sends no email, SMS or webhook, so you must tell its buyers yourself"
+                    .into(),
+            );
+        }
+        Ok(warnings)
+    }
+}
+
+/// Returns what buyers must be told. A first name or address for the venue, or another spelling, is not a change.
+fn movement(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option<Rescheduling> {
+    let has_new_date = old.starts_at_ms != new.starts_at_ms;
+    let places = [
+        (&old.venue, &new.venue),
+        (&old.details.address, &new.details.address),
+    ];
+    let left = places
+        .into_iter()
+        .find(|(old, new)| !is_same_place && !old.is_empty() && !same_in_order(old, new));
+    (has_new_date || left.is_some()).then(|| Rescheduling {
+        previous_starts_at_ms: if has_new_date { old.starts_at_ms } else { 0 },
+        previous_venue: left.map(|(old, _)| old.clone()).unwrap_or_default(),
+        ..Rescheduling::default()
+    })
+}
+
+/// Refuses a date on which a gate would reject tickets that it accepts on the old one.
+fn check_entry(old: (&Policy, &SaleEntry), new: (&Policy, &SaleEntry)) -> Result<(), Problem> {
+    let [before, after] =
+        [old, new].map(|(policy, entry)| missed_rules(policy, entry.details.ends_at_ms as u64));
+    if after <= before {
+        return Ok(());
+    }
+    let why = if new.0.inventory.slots.is_empty() {
+        "an entry rule ends before the new start time, or excludes its weekday. Update the entry times in the event's \
+         policy first"
+    } else {
+        "entry for a time slot ends before the new start time, and the seating plan fixes the dates of slots. Refund \
+         or exchange their tickets, and create an event for the new dates"
+    };
+    Err(Problem::new(Reason::Conflict, why))
+}

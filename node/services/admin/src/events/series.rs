@@ -1,0 +1,309 @@
+//! Lists a series, and brings one of its performances to the wanted prices, policy and state.
+//!
+//! Performances belong to different groups, so no log entry can change them all. Instead, each step compares the sale
+//! with what is wanted and changes only what differs. That makes a request safe to repeat under any idempotency key.
+
+mod copy;
+
+use std::sync::Arc;
+
+use domain::Sale;
+use domain::after_sale::EventStatus;
+use domain::command::Command;
+use domain::ids::IdempotencyKey;
+use domain::rejection::Phase;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::EventEntry;
+use onsale_api::series::{ChangeSeries, PerformanceOutcome, Series, SeriesState};
+use onsale_api::{price_list, timestamp};
+use proto::log::v1::PutListing;
+
+use crate::Admin;
+use crate::commands::step;
+
+pub use self::copy::Original;
+
+/// How long before the start an entry rule may end and still belong to the same performance.
+const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
+
+impl Admin {
+    /// Leaves out performances that were handed to another organiser than the caller's.
+    pub fn series(&self, by: &Operator, event_id: u64) -> Answer<Series> {
+        let (entry, map) = (self.entry(event_id)?, self.parts.cluster.map());
+        let series_id = map.series_of(event_id);
+        let mut sales = match series_id {
+            Some(id) => map
+                .series_members(id)
+                .filter_map(|member| map.sales.get(&member.sale_id))
+                .collect(),
+            None => vec![&entry],
+        };
+        sales.retain(|sale| by.knows(&sale.organiser));
+        sales.sort_by_key(|sale| (sale.starts_at_ms, sale.sale_id));
+        Ok(Series {
+            series_id,
+            unfinished: sales
+                .iter()
+                .map(|sale| sale.sale_id)
+                .filter(|id| self.must_be_set_up(*id).is_err())
+                .collect(),
+            events: sales.into_iter().map(|sale| self.view(sale)).collect(),
+        })
+    }
+
+    /// Checks a change, and returns the ID of the series with the performances that it selects.
+    pub fn select_performances(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        change: &ChangeSeries,
+    ) -> Answer<(u64, Vec<EventEntry>)> {
+        if change.prices.is_none()
+            && change.policy.is_none()
+            && change.published.is_none()
+            && !change.leave_test_mode
+            && change.state.is_none()
+        {
+            return Err(Problem::bad_request(
+                "nothing to change: specify prices, policy, published or state",
+            )
+            .into());
+        }
+        let series = self.series(by, event_id)?;
+        let Some(series_id) = series.series_id else {
+            let label = self.performance(event_id)?.label();
+            let why = format!(
+                "{label} is not part of a series. Create one with `onsale ctl series create`"
+            );
+            return Err(Problem::bad_request(why).into());
+        };
+        Ok((
+            series_id,
+            change.only.select(series.events, &self.zone(event_id))?,
+        ))
+    }
+
+    /// Applies a change whose files are `written_for` an event, at the performance's leader. Also returns notes.
+    pub async fn change_performance(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        written_for: u64,
+        change: &ChangeSeries,
+    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+        let known = self.report(event_id, |sale, _| {
+            (
+                sale.desk().fate,
+                sale.price_list(),
+                Arc::clone(sale.policy()),
+            )
+        });
+        let (status, known_prices, known_policy) = known.await?;
+        let (mut is_changed, mut notes) = (false, Vec::new());
+        if change.state == Some(SeriesState::Open) || change.published == Some(true) {
+            self.must_be_set_up(event_id)?;
+        }
+        if status == EventStatus::Cancelled && change.published != Some(false) {
+            return Ok((
+                PerformanceOutcome::Skipped,
+                vec!["the performance is cancelled".into()],
+            ));
+        }
+        // A new performance takes the original's policy, whatever it says.
+        if let Some(policy) = change
+            .policy
+            .clone()
+            .filter(|_| self.must_be_set_up(event_id).is_ok())
+        {
+            self.must_be_written_for(written_for, policy).await?;
+        }
+        let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
+        let has_prices = |text: &String| {
+            known_prices
+                .as_ref()
+                .is_some_and(|(_, known)| known.source == *text && known.list.terms.is_corrected())
+        };
+        if let Some(text) = prices.filter(|text| !has_prices(text)) {
+            notes = self
+                .set_prices(by, event_id, step(key, 0x10), text.as_bytes())
+                .await?
+                .warnings;
+            is_changed = true;
+        }
+        if let Some(text) = policy.filter(|text| known_policy.source != *text) {
+            let mut applied = self
+                .set_policy(by, event_id, step(key, 0x20), text.as_bytes())
+                .await;
+            if let Err(Refusal::Problem(problem)) = &mut applied
+                && change.prices.is_some()
+            {
+                problem
+                    .detail
+                    .insert_str(0, "the price list is set, but the policy is not: ");
+            }
+            notes = applied?.warnings;
+            is_changed = true;
+        }
+        if change.leave_test_mode {
+            let left = Box::pin(self.leave_test_mode(event_id)).await?;
+            is_changed |= left.changed;
+            notes.extend(left.warnings);
+        }
+        if let Some(published) = change.published {
+            is_changed |= self.publish(event_id, published).await?;
+        }
+        let mut outcome = PerformanceOutcome::Unchanged;
+        if let Some(state) = change.state {
+            match self
+                .report(event_id, move |sale, now_ms| {
+                    transition(sale, now_ms, state)
+                })
+                .await?
+            {
+                Ok(Some(command)) => {
+                    self.command(event_id, key, command).await?;
+                    is_changed = true;
+                }
+                Ok(None) => {}
+                Err(why) => {
+                    notes.push(why.into());
+                    outcome = PerformanceOutcome::Skipped;
+                }
+            }
+        }
+        Ok((
+            if is_changed {
+                PerformanceOutcome::Changed
+            } else {
+                outcome
+            },
+            notes,
+        ))
+    }
+
+    /// Refuses a policy with another night's entry times, which would put every performance's on the wrong day.
+    async fn must_be_written_for(&self, event_id: u64, policy: String) -> Answer<()> {
+        let event = self.performance(event_id)?;
+        let Some(start_ms) = event.starts_at_ms else {
+            return Ok(());
+        };
+        let suits = move || {
+            let text = policy.trim_start_matches('\u{feff}');
+            [start_ms, start_ms - EARLY_ENTRY_MS]
+                .into_iter()
+                .any(|at_ms| prices::policy::suits_start(text, timestamp::read, at_ms))
+        };
+        if self.parse(event_id, suits).await? {
+            return Ok(());
+        }
+        let why = format!(
+            "policy: its entry times do not fit {}. Write them for that date, or name the performance that they are for",
+            event.label()
+        );
+        Err(Problem::bad_request(why).into())
+    }
+
+    /// Returns the price list and the policy with their timestamps moved to a performance.
+    async fn shifted_files(
+        &self,
+        event_id: u64,
+        written_for: u64,
+        change: &ChangeSeries,
+    ) -> Answer<(Option<String>, Option<String>)> {
+        let list = change
+            .prices
+            .as_ref()
+            .map(|text| price_list::text(text.as_bytes()))
+            .transpose()?;
+        let policy = change
+            .policy
+            .as_ref()
+            .map(|text| price_list::policy_text(text.as_bytes()))
+            .transpose()?;
+        let (from, to) = (self.performance(written_for)?, self.performance(event_id)?);
+        let Some((from_ms, to_ms)) = from
+            .starts_at_ms
+            .zip(to.starts_at_ms)
+            .filter(|(from, to)| from != to)
+        else {
+            return Ok((list, policy));
+        };
+        let is_fixed = change.fixed_sale_dates;
+        let shift = move || {
+            let shifted = |at_ms| {
+                to.zone
+                    .local(to.zone.shift(at_ms, from_ms, to_ms))
+                    .to_string()
+            };
+            if is_fixed {
+                return (
+                    list,
+                    policy.map(|text| prices::policy::shift(&text, timestamp::read, shifted)),
+                );
+            }
+            let all = |text: String| prices::dates::shift(&text, timestamp::read, shifted);
+            (list.map(all), policy.map(all))
+        };
+        Ok(self.parse(event_id, shift).await?)
+    }
+
+    /// Returns whether the listing changed.
+    async fn publish(&self, sale_id: u64, published: bool) -> Answer<bool> {
+        let known = self.performance(sale_id)?.listing.unwrap_or_default();
+        if known.is_draft != published {
+            return Ok(false);
+        }
+        let put = PutListing {
+            sale_id,
+            is_draft: !published,
+            zone: String::new(),
+            ..PutListing::clone(&known)
+        };
+        self.put_listing(put).await?;
+        Ok(true)
+    }
+
+    /// Refuses a performance that may still lack its prices, policy or blocked seats.
+    fn must_be_set_up(&self, event_id: u64) -> Result<(), Problem> {
+        let map = self.parts.cluster.map();
+        if map
+            .series
+            .get(&event_id)
+            .is_some_and(|member| !member.creation_key.is_empty())
+        {
+            let why = "the creation of this performance was interrupted. Repeat `onsale ctl series create` to finish it";
+            return Err(Problem::new(Reason::Conflict, why).with("event_id", event_id));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the command that brings a sale to a state, `None` if it is there already, or why it is left alone.
+fn transition(
+    sale: &Sale,
+    now_ms: u64,
+    state: SeriesState,
+) -> Result<Option<Command<'static>>, &'static str> {
+    match (state, sale.phase()) {
+        (SeriesState::Closed, phase) => Ok((phase != Phase::Closed).then_some(Command::CloseSale)),
+        _ if sale.phase_at(now_ms) == Phase::Closed => Err("the sale is closed"),
+        (SeriesState::Paused, Phase::Open) => Ok(Some(Command::PauseSale)),
+        (SeriesState::Paused, Phase::Announced)
+            if sale.sale_opens_ms().is_some() || sale.room().is_some() =>
+        {
+            Err("the sale will still open by itself: change its sale_opens_at or its waiting room")
+        }
+        (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet"),
+        (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
+        (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {
+            Err("its sales window will open it")
+        }
+        (SeriesState::Open, Phase::Announced) if sale.room().is_some() => {
+            Err("its waiting room will open it")
+        }
+        (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,294 @@
+//! The steps that make a new performance from an existing event. Each can be repeated.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use actors::sale::SeatsView;
+use cluster::map::{MapRejection, SaleState};
+use cluster::node::MapFailure;
+use domain::command::{Command, Service};
+use domain::ids::{IdempotencyKey, SeatRef};
+use domain::vault::Terms;
+use domain::{Feature, Purpose};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::RECORD_SEATS_MAX;
+use onsale_api::responses::{EventSummary, PlanFile};
+use onsale_api::time_zone::Zone;
+use onsale_backup::reapply::KEPT_FOR;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{PutListing, PutSeriesMember};
+
+use crate::Admin;
+use crate::events::create::sale_id;
+use crate::refusals::map_failed;
+
+/// The event that new performances are copied from.
+pub struct Original {
+    pub series_id: u64,
+    pub starts_at_ms: i64,
+    pub zone: Zone,
+    pub summary: EventSummary,
+    pub plan: PlanFile,
+    pub prices: Option<String>,
+    pub policy: Option<String>,
+    /// What the copies will lack.
+    pub warnings: Vec<String>,
+    listing: Option<Arc<PutListing>>,
+    privacy: Arc<Terms>,
+    /// By purpose.
+    blocked: Vec<(Option<String>, Vec<SeatRef>)>,
+}
+
+impl Admin {
+    /// Reads an event at its leader, and refuses one that cannot be repeated.
+    pub async fn original(&self, by: &Operator, event_id: u64) -> Answer<Original> {
+        self.require_feature(Feature::Series)?;
+        self.must_be_finished(event_id).await?;
+        self.must_be_set_up(event_id)?;
+        let replica = self.proved(event_id).await?;
+        let read = self.look(&replica, |sale, _| {
+            let privacy = Arc::new(sale.vault().terms().clone());
+            (
+                sale.price_list(),
+                Arc::clone(sale.policy()),
+                privacy,
+                sale.purposes().to_vec(),
+                sale.room().is_some(),
+            )
+        });
+        let (prices, policy, privacy, purposes, has_room) = read.await?;
+        let event = self.performance(event_id)?;
+        let refuse = |why| Problem::bad_request(format!("cannot repeat {}: {why}", event.label()));
+        let starts_at_ms = event.starts_at_ms.ok_or_else(|| {
+            refuse("it has no start time. Set one with `onsale ctl events change --starts-at`")
+        })?;
+        if !policy.inventory.slots.is_empty() {
+            return Err(refuse("the dates of its time slots are part of its seating plan. Create an event with a plan for the new dates").into());
+        }
+        if !policy.platform_pays.is_empty() && self.funding(by, event_id).await?.is_some() {
+            return Err(refuse(
+                "the platform funds some of its discounts. Ask an operator to create the series",
+            )
+            .into());
+        }
+        let mut warnings = Vec::new();
+        if has_room {
+            warnings.push(
+                "waiting rooms are not copied: enable one for each performance that needs it"
+                    .into(),
+            );
+        }
+        if event.zone.name() == "UTC" || event.zone.name().starts_with(['+', '-']) {
+            warnings.push(format!(
+                "the event's time zone is {}, so the start times do not follow daylight saving time",
+                event.zone.name()
+            ));
+        }
+        let seats = replica
+            .seats(false)
+            .await
+            .map_err(|failure| self.read_failed(failure))?;
+        let series_id = self
+            .parts
+            .cluster
+            .map()
+            .series_of(event_id)
+            .unwrap_or(event_id);
+        Ok(Original {
+            series_id,
+            starts_at_ms,
+            zone: event.zone,
+            summary: self.summary(event_id).await?,
+            plan: self.read_plan(event_id).await?,
+            prices: prices.map(|(_, known)| known.source.clone()),
+            policy: onsale_api::price_list::policy_text(policy.source.as_bytes()).ok(),
+            warnings,
+            listing: event.listing,
+            privacy,
+            blocked: blocked(&seats, purposes),
+        })
+    }
+
+    /// Returns the start from which a rule counts. Moving one performance must not move the rule's other dates.
+    pub fn rule_start_ms(&self, original: &Original) -> i64 {
+        let (map, event_id) = (self.parts.cluster.map(), original.summary.entry.event_id);
+        let has_others = map.series_members(original.series_id).count() > 1;
+        let own = map
+            .series_members(original.series_id)
+            .find(|member| member.sale_id == event_id);
+        own.filter(|_| has_others)
+            .map_or(original.starts_at_ms, |member| member.planned_start_ms)
+    }
+
+    /// Returns the performance that starts at this time, or else the one that was planned for it and has moved.
+    pub fn find_performance(
+        &self,
+        by: &Operator,
+        series_id: u64,
+        start_ms: i64,
+    ) -> Result<Option<PutSeriesMember>, Problem> {
+        let map = self.parts.cluster.map();
+        let sale = |member: &PutSeriesMember| map.sales.get(&member.sale_id);
+        let found = map
+            .series_members(series_id)
+            .find(|member| sale(member).is_some_and(|sale| sale.starts_at_ms == start_ms))
+            .or_else(|| {
+                map.series_members(series_id)
+                    .find(|member| member.planned_start_ms == start_ms)
+            });
+        if found
+            .and_then(sale)
+            .is_some_and(|sale| !by.knows(&sale.organiser))
+        {
+            let why = "this performance now belongs to another organiser. Leave its date out with `except`";
+            return Err(Problem::new(Reason::Forbidden, why));
+        }
+        Ok(found.cloned())
+    }
+
+    /// Reserves a date for the event that `key` will create. Returns the earlier reservation if there is one.
+    pub async fn plan_performance(
+        &self,
+        by: &Operator,
+        original: &Original,
+        start_ms: i64,
+        key: IdempotencyKey,
+    ) -> Answer<PutSeriesMember> {
+        let Original { series_id, .. } = *original;
+        if let Some(known) = self.find_performance(by, series_id, start_ms)? {
+            return Ok(known);
+        }
+        let first = original.summary.entry.event_id;
+        if self.parts.cluster.map().series_of(first).is_none() {
+            let member = PutSeriesMember {
+                sale_id: first,
+                series_id,
+                planned_start_ms: original.starts_at_ms,
+                ..Default::default()
+            };
+            self.finish_performance(member).await?;
+        }
+        let member = PutSeriesMember {
+            sale_id: sale_id(key),
+            series_id,
+            planned_start_ms: start_ms,
+            creation_key: key.0.to_be_bytes().to_vec().into(),
+        };
+        match self
+            .parts
+            .cluster
+            .change_map(Change::PutSeriesMember(member.clone()))
+            .await
+        {
+            Ok(_) => Ok(member),
+            Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
+                let busy = || {
+                    Problem::new(
+                        Reason::Busy,
+                        "another request is creating this performance. Try again shortly",
+                    )
+                };
+                Ok(self
+                    .find_performance(by, series_id, start_ms)?
+                    .ok_or_else(busy)?)
+            }
+            Err(failure) => Err(map_failed(failure)),
+        }
+    }
+
+    /// Returns the start of an event whose own creation has finished, or 0 if it has none.
+    pub fn start_if_created(&self, event_id: u64) -> Option<i64> {
+        let entry = self.entry(event_id).ok()?;
+        (entry.state != SaleState::Reserved).then_some(entry.starts_at_ms)
+    }
+
+    /// Copies the settings that have no dates. Any node can do this.
+    pub async fn copy_settings(
+        &self,
+        original: &Original,
+        sale_id: u64,
+        key: impl Fn() -> IdempotencyKey,
+    ) -> Answer<()> {
+        self.must_be_finished(sale_id).await?;
+        if let Some(listing) = &original.listing {
+            let put = PutListing {
+                sale_id,
+                zone: String::new(),
+                ..PutListing::clone(listing)
+            };
+            self.put_listing(put).await?;
+        }
+        let (terms, note) = (
+            Arc::clone(&original.privacy),
+            original.summary.note.as_str(),
+        );
+        self.serve(sale_id, key(), Service::SetPrivacy { terms })
+            .await?;
+        if !note.is_empty() {
+            self.command(sale_id, key(), Command::SetNote { note })
+                .await?;
+        }
+        for (purpose, seats) in &original.blocked {
+            // The rest of each record is room for the purpose and the audit record.
+            for seats in seats.chunks(RECORD_SEATS_MAX / 2) {
+                let block = match purpose {
+                    Some(purpose) => Command::BlockSeatsFor { purpose, seats },
+                    None => Command::BlockSeats { seats },
+                };
+                match self.command(sale_id, key(), block).await {
+                    // An earlier attempt has blocked them.
+                    Err(Refusal::Problem(problem))
+                        if purpose.is_none() && problem.reason == "SEAT_NOT_FREE" => {}
+                    answer => drop(answer?),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Records that a performance is fully set up, after which creating the series again leaves it alone.
+    pub async fn finish_performance(&self, mut member: PutSeriesMember) -> Answer<()> {
+        member.creation_key.clear();
+        let changed = self
+            .parts
+            .cluster
+            .change_map(Change::PutSeriesMember(member))
+            .await;
+        changed.map(drop).map_err(map_failed)
+    }
+}
+
+/// Groups the blocked seats by purpose, without those that are kept for one of the original's buyers.
+fn blocked(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Vec<SeatRef>)> {
+    let mut unnamed = BTreeSet::new();
+    for (section, view) in (0..=u16::MAX).zip(&seats.sections) {
+        let is_blocked = |seat: &u32| {
+            view.blocked
+                .get(*seat as usize / 8)
+                .is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1)
+        };
+        unnamed.extend(
+            (0..view.seat_count)
+                .filter(is_blocked)
+                .map(|seat| SeatRef { section, seat }),
+        );
+    }
+    let mut groups = Vec::new();
+    for Purpose { name, seats } in purposes {
+        let seats = seats.iter().flat_map(|run| {
+            let section = run.section;
+            (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
+        });
+        // This includes the house seats that are sold.
+        let seats: Vec<SeatRef> = seats.collect();
+        for seat in &seats {
+            unnamed.remove(seat);
+        }
+        if !name.starts_with(KEPT_FOR) {
+            groups.push((Some(name), seats));
+        }
+    }
+    groups.push((None, Vec::from_iter(unnamed)));
+    groups
+}

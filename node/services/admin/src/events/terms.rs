@@ -1,0 +1,160 @@
+//! Reads, previews and saves an event's price list, policy and sales window together, for editors.
+
+use std::sync::Arc;
+
+use domain::Feature;
+use domain::after_sale::EventStatus;
+use domain::ids::IdempotencyKey;
+use onsale_api::operation::{Answer, EventChange, Operator};
+use onsale_api::performance::Details;
+use onsale_api::problem::Problem;
+use onsale_api::terms::{
+    ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
+};
+
+use crate::commands::step;
+use crate::{Admin, shop};
+
+impl Admin {
+    pub async fn terms(&self, event_id: u64) -> Answer<Terms> {
+        let saved = self.saved_terms(event_id).await?;
+        Ok(self.parse(event_id, move || saved.terms()).await?)
+    }
+
+    pub async fn preview_terms(
+        &self,
+        event_id: u64,
+        mut change: ChangeTerms,
+    ) -> Answer<TermsPreview> {
+        let (saved, now_ms) = (self.saved_terms(event_id).await?, self.now_ms());
+        change.on_conflict = Some(OnConflict::Replace);
+        let prepare = move || {
+            let draft = saved.draft(&change)?;
+            Ok::<_, Problem>((
+                draft.trial(&saved, &change.example.unwrap_or_default(), now_ms),
+                draft,
+            ))
+        };
+        let (trial, draft) = self.parse(event_id, prepare).await??;
+        let replica = self.replica(event_id)?;
+        let examples = self.look(&replica, move |sale, _| {
+            trial.map(|trial| trial.finish(Some(sale)))
+        });
+        Ok(TermsPreview {
+            examples: examples.await?,
+            prices: draft.prices,
+            policy: draft.policy,
+            errors: draft.errors,
+        })
+    }
+
+    pub async fn check_terms(&self, event_id: u64, change: ChangeTerms) -> Answer<TermsCheck> {
+        let saved = self.saved_terms(event_id).await?;
+        let cancelled = saved.is_cancelled;
+        let draft = self.parse(event_id, move || saved.draft(&change)).await??;
+        Ok(TermsCheck {
+            errors: draft.errors,
+            conflicts: draft.conflicts,
+            cancelled,
+        })
+    }
+
+    /// Merges edits with the saved terms. It writes only what differs, so a request can be repeated under any key.
+    pub async fn change_terms(
+        &self,
+        by: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        change: ChangeTerms,
+    ) -> Answer<TermsSaved> {
+        self.leading_replica(event_id)?;
+        let _turn = self.editing.lock(event_id).await;
+        let saved = self.saved_terms(event_id).await?;
+        let draft = self.parse(event_id, move || saved.draft(&change)).await??;
+        draft.check()?;
+        let sets_window = draft.window != Details::default();
+        if sets_window {
+            self.require_feature(Feature::Schedules)?;
+            self.must_be_finished(event_id).await?;
+        }
+        let known = self.file_warnings(event_id).await.unwrap_or_default();
+        // Each step warns about all files, so the last one's warnings count.
+        let mut warnings = None;
+        if draft.sets_prices {
+            warnings = Some(
+                self.put_prices(by, event_id, step(key, 0x10), draft.prices.text)
+                    .await?
+                    .warnings,
+            );
+        }
+        if draft.sets_policy {
+            warnings = Some(
+                self.put_policy(by, event_id, step(key, 0x20), draft.policy.text)
+                    .await?
+                    .warnings,
+            );
+        }
+        // The window comes last, because it may open the sale at once.
+        if sets_window {
+            let change = EventChange {
+                details: draft.window,
+                ..EventChange::default()
+            };
+            warnings = Some(
+                self.change_locked(by, event_id, key, change)
+                    .await?
+                    .warnings,
+            );
+        }
+        Ok(TermsSaved {
+            changed: warnings.is_some(),
+            warnings: new_warnings(warnings.unwrap_or_default(), &known),
+        })
+    }
+
+    async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
+        let replica = self.proved(event_id).await?;
+        let read = self.look(&replica, |sale, _| {
+            let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());
+            (
+                sale.price_list(),
+                Arc::clone(sale.policy()),
+                targets,
+                sale.desk().fate,
+            )
+        });
+        let (prices, policy, code_targets, status) = read.await?;
+        let (map, event) = (self.seat_names(&replica).await?, self.entry(event_id)?);
+        Ok(Saved {
+            prices: prices
+                .map(|(_, list)| list.source.clone())
+                .unwrap_or_default(),
+            known: self.policy_names(&event, &map, None, &policy),
+            policy,
+            map,
+            zone: self.zone(event_id),
+            starts_at_ms: event.starts_at_ms,
+            details: event.details,
+            code_targets,
+            is_cancelled: status == EventStatus::Cancelled,
+            is_corrected: self.corrects_prices(),
+            shop_channel: shop::ID,
+        })
+    }
+}
+
+/// Leaves out the warnings that applied before the change, on whatever line.
+fn new_warnings(mut warnings: Vec<String>, known: &[String]) -> Vec<String> {
+    fn text(warning: &str) -> &str {
+        let placed = warning
+            .split_once(": ")
+            .filter(|(place, _)| place.contains(", line "));
+        placed.map_or(warning, |(_, text)| text)
+    }
+    for old in known {
+        if let Some(at) = warnings.iter().position(|new| text(new) == text(old)) {
+            warnings.remove(at);
+        }
+    }
+    warnings
+}

@@ -1,0 +1,22 @@
+//! Payments, refunds, cash sessions, the ledger and financial reports.
+
+mod accounting;
+pub mod bank_statements;
+pub mod bank_transfers;
+pub(crate) mod checkout;
+pub(crate) mod ledger;
+pub mod payment_accounts;
+pub mod payment_list;
+mod payments;
+mod providers;
+pub mod refunds;
+pub(crate) mod reports;
+pub mod till;
+mod unmatched_payments;
+
+/// Returns the event's currency and its number of decimals.
+fn currency(sale: &domain::Sale) -> (String, u8) {
+    let list = sale.price_list();
+    list.map(|(_, known)| (known.list.currency.clone(), known.list.decimals))
+        .unwrap_or_default()
+}

@@ -1,0 +1,229 @@
+//! Lists the bank transfers that an event awaits, and records the money that arrives for them.
+
+use domain::command::{Command, PaymentReference};
+use domain::ids::{IdempotencyKey, OrderId};
+use domain::price::Word;
+use domain::rejection::Rejection;
+use domain::{ChargeName, Money, Payment, Stage};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use onsale_api::operation::Answer;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::text::{id_text, moment_text};
+use onsale_engine::privacy::PersonSearch;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use statements::transfers::manual_name;
+use units::text::fold;
+
+use crate::Admin;
+
+const ROWS_MAX: usize = 1_000;
+const AMOUNT_MAX: i64 = 1_000_000_000_000;
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BankTransferSearch {
+    /// An order ID, a part of a reference or, with access to personal data, the buyer's name or email address. It finds
+    /// transfers in every state.
+    pub search: Option<String>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct BankTransfers {
+    /// The number of transfers that the event awaits.
+    pub awaited: usize,
+    /// At most 1,000, by deadline.
+    pub transfers: Vec<BankTransfer>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct BankTransfer {
+    pub order_id: String,
+    /// Releasing this hold cancels an awaited transfer.
+    pub hold_id: String,
+    pub reference: String,
+    /// `awaiting`, `paid` or `over`.
+    pub state: &'static str,
+    /// The price in minor units.
+    pub amount: i64,
+    /// The money that has arrived and does not go back.
+    pub received: i64,
+    pub refund_due: i64,
+    pub currency: String,
+    pub deadline: String,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BankReceipt {
+    /// Minor units. Defaults to what is still to be paid.
+    pub amount: Option<i64>,
+    /// The bank's booking date, such as 2026-09-04. The same date and amount are recorded once for an order.
+    pub booked_on: Option<String>,
+}
+
+pub async fn list(
+    admin: &Admin,
+    event_id: u64,
+    asked: BankTransferSearch,
+    reads_personal: bool,
+) -> Answer<BankTransfers> {
+    let typed = asked.search.unwrap_or_default();
+    let search = fold(&typed).to_uppercase();
+    let master = if reads_personal && !search.is_empty() {
+        admin.master_of(&admin.proved(event_id).await?).await?
+    } else {
+        None
+    };
+    let person = master.map(|master| PersonSearch::new(master, event_id, typed.trim()));
+    let order = u128::from_str_radix(&search, 16).ok().map(OrderId);
+    let listed = admin.report(event_id, move |sale, _| {
+        let is_meant = |payment: &&Payment| match search.as_str() {
+            "" => payment.is_processing(),
+            part => {
+                order == Some(payment.order)
+                    || reference(payment).contains(part)
+                    || person
+                        .as_ref()
+                        .is_some_and(|person| sale.payers(payment.order).any(|it| person.finds(it)))
+            }
+        };
+        let mut found = Vec::from_iter(sale.bank_transfers().filter(is_meant));
+        found.sort_unstable_by_key(|payment| (payment.slow_deadline_ms(), payment.order));
+        BankTransfers {
+            awaited: sale
+                .bank_transfers()
+                .filter(|it| it.is_processing())
+                .count(),
+            transfers: found.into_iter().take(ROWS_MAX).map(view).collect(),
+        }
+    });
+    listed.await
+}
+
+/// Records money that staff have seen on the account.
+pub async fn record_by_hand(
+    admin: &Admin,
+    (event_id, order): (u64, OrderId),
+    key: IdempotencyKey,
+    receipt: BankReceipt,
+) -> Answer<BankTransfer> {
+    let payment = read(admin, event_id, order).await?;
+    let rest = payment.money.amount.saturating_sub(payment.received());
+    let amount = receipt.amount.unwrap_or(rest);
+    let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
+    let day = match &receipt.booked_on {
+        Some(text) => text.trim().parse().map_err(|_| {
+            Problem::bad_request(format!("booked_on: {text:?} is not a date like 2026-09-04"))
+        })?,
+        None => TimeZone::UTC.to_datetime(now).date(),
+    };
+    // Time zones and weekends can put a booking date a few days ahead.
+    if day
+        .duration_since(TimeZone::UTC.to_datetime(now).date())
+        .as_hours()
+        > 4 * 24
+    {
+        return Err(Problem::bad_request(format!(
+            "booked_on: {day} is in the future. Use the date on the statement"
+        ))
+        .into());
+    }
+    // Two people who mark the same order as paid record one booking.
+    let name = match (receipt.amount, &receipt.booked_on) {
+        (None, _) => manual_name(day, "rest"),
+        (Some(amount), Some(_)) => manual_name(day, &amount.to_string()),
+        (Some(_), None) => manual_name(day, &id_text(key.0)),
+    };
+    if bookings(&payment).iter().any(|(known, _)| *known == name) {
+        return Ok(view(&payment));
+    }
+    if !payment.is_processing() && (receipt.amount.is_none() || receipt.booked_on.is_none()) {
+        let why = "the order no longer awaits a transfer. To record money that must be refunded, give its \
+             amount and booking date";
+        return Err(Problem::new(Reason::Conflict, why).into());
+    }
+    if !(1..=AMOUNT_MAX).contains(&amount) {
+        return Err(Problem::bad_request(format!(
+            "amount: must be between 1 and {AMOUNT_MAX} minor units"
+        ))
+        .into());
+    }
+    let money = Money {
+        amount,
+        ..payment.money
+    };
+    Ok(view(&record(admin, (event_id, order), &name, money).await?))
+}
+
+/// Records a booking unless its name is known, and returns the payment after that.
+pub(crate) async fn record(
+    admin: &Admin,
+    (event_id, order): (u64, OrderId),
+    name: &str,
+    money: Money,
+) -> Answer<Payment> {
+    let charge = ChargeName {
+        provider: Word::new(Payment::BANK_TRANSFER).unwrap_or_default(),
+        reference: PaymentReference::new(name.as_bytes()).unwrap_or_default(),
+    };
+    let command = Command::RecordCharge {
+        order,
+        charge: charge.into(),
+        money,
+        is_open: true,
+    };
+    admin.command(event_id, IdempotencyKey(0), command).await?;
+    read(admin, event_id, order).await
+}
+
+async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
+    let payment = admin.report(event_id, move |sale, _| sale.payment(order).cloned());
+    let transfer = payment.await?.filter(|it| it.transfer().is_some());
+    Ok(transfer.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
+}
+
+pub(crate) fn reference(payment: &Payment) -> &str {
+    payment.transfer().map_or("", |it| &it.reference)
+}
+
+/// Returns the name and amount of each booking, including those in other currencies.
+pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
+    let own = payment.transfer().into_iter().flat_map(|it| &it.bookings);
+    let foreign = payment
+        .charges
+        .iter()
+        .filter(|it| it.money.currency != payment.money.currency);
+    own.map(|(name, amount)| (name, *amount))
+        .chain(foreign.map(|it| (&it.reference, it.money.amount)))
+        .map(|(name, amount)| {
+            (
+                String::from_utf8_lossy(name.as_bytes()).into_owned(),
+                amount,
+            )
+        })
+        .collect()
+}
+
+fn view(payment: &Payment) -> BankTransfer {
+    let own = payment
+        .charges
+        .iter()
+        .filter(|it| it.money.currency == payment.money.currency);
+    BankTransfer {
+        order_id: id_text(payment.order.0),
+        hold_id: id_text(payment.hold.0),
+        reference: reference(payment).into(),
+        state: match payment.stage {
+            Stage::Awaiting => "awaiting",
+            Stage::Paid => "paid",
+            Stage::Over | Stage::Unknown => "over",
+        },
+        amount: payment.money.amount,
+        received: payment.received(),
+        refund_due: own.map(|it| it.owed()).sum(),
+        currency: payment.money.currency().into(),
+        deadline: moment_text(payment.slow_deadline_ms()),
+    }
+}

@@ -1,0 +1,101 @@
+//! Money owed to buyers that no payment provider pays out.
+
+use std::collections::BTreeMap;
+
+use domain::Sale;
+use domain::after_sale::Debt;
+use onsale_api::ledger::DebtKind;
+use onsale_api::operation::Answer;
+use onsale_api::requests::{self, DebtQuery};
+use onsale_api::text::id_text;
+use serde_json::{Value, json};
+
+use crate::Admin;
+use crate::money::payment_list::ROWS_MAX;
+
+/// The number and the sum of an event's debts of each kind.
+pub(crate) struct DebtTotals {
+    /// The listed resale profit that was paid without naming its sellers. `kinds` excludes it.
+    unassigned: i64,
+    currency: String,
+    kinds: BTreeMap<DebtKind, (u64, i64)>,
+}
+
+impl DebtTotals {
+    pub(crate) fn of(sale: &Sale) -> DebtTotals {
+        let mut kinds = BTreeMap::<_, (u64, i64)>::new();
+        for debt in sale.debts() {
+            let (count, sum) = kinds.entry(DebtKind::of(debt.creditor).0).or_default();
+            (*count, *sum) = (*count + 1, sum.saturating_add(debt.amount));
+        }
+        let mut unassigned = 0;
+        if let Some((_, sum)) = kinds.get_mut(&DebtKind::ResaleProfit) {
+            unassigned = sum.saturating_sub(sale.profit_owed()).max(0);
+            *sum -= unassigned;
+        }
+        DebtTotals {
+            unassigned,
+            currency: crate::money::currency(sale).0,
+            kinds,
+        }
+    }
+
+    pub(crate) fn count(&self, kind: DebtKind) -> u64 {
+        self.kinds.get(&kind).map_or(0, |(count, _)| *count)
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        let rows = self.kinds.iter().map(|(kind, (count, amount))| {
+            json!({ "kind": kind, "currency": self.currency, "count": count, "amount": amount })
+        });
+        rows.collect()
+    }
+}
+
+impl Admin {
+    pub async fn debts(&self, event_id: u64, query: DebtQuery) -> Answer<Value> {
+        let id = query
+            .debt_id
+            .as_deref()
+            .map(|id| requests::id("debt_id", id));
+        let id = id.transpose()?;
+        let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
+        let is_wanted = move |debt: &Debt| {
+            id.is_none_or(|id| id == DebtKind::of(debt.creditor).1)
+                && (partner.is_none() || partner == debt.partner)
+        };
+        let list = self.report(event_id, move |sale, _| {
+            let (mut rows, mut count, mut total) = (Vec::new(), 0, 0_i64);
+            for debt in sale.debts().filter(is_wanted) {
+                (count, total) = (count + 1, total.saturating_add(debt.amount));
+                if count > query.offset && rows.len() < ROWS_MAX {
+                    rows.push(row(sale, debt));
+                }
+            }
+            let DebtTotals { currency, unassigned, .. } = DebtTotals::of(sale);
+            if id.is_none() && partner.is_none() {
+                total -= unassigned;
+            }
+            json!({ "currency": currency, "count": count, "total": total, "unassigned": unassigned, "debts": rows })
+        });
+        list.await
+    }
+}
+
+fn row(sale: &Sale, debt: Debt) -> Value {
+    let (kind, id) = DebtKind::of(debt.creditor);
+    let order = debt.order.filter(|_| kind != DebtKind::Voucher);
+    let reference = order
+        .and_then(|id| sale.order(id))
+        .map_or(debt.reference, |order| {
+            String::from_utf8_lossy(order.payment.as_bytes()).into_owned()
+        });
+    json!({
+        "kind": kind,
+        "debt_id": id_text(id),
+        "amount": debt.amount,
+        "partner_id": debt.partner.map(|partner| partner.0),
+        "order_id": debt.order.map(|order| id_text(order.0)),
+        "reference": reference,
+    })
+}

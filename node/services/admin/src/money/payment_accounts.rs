@@ -1,0 +1,278 @@
+//! Lists, stores, tests and removes organisers' payment accounts.
+
+pub mod events;
+mod form;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_auth::role::Right;
+use onsale_engine::privacy::Master;
+use onsale_engine::providers::stored;
+use payments::PaymentId;
+use payments::account::Terms;
+use proto::log::v1::PutPaymentAccount;
+use proto::log::v1::map_change::Change;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Admin;
+use crate::money::till::events::Caller;
+
+pub use self::form::PaymentAccountForm;
+
+#[derive(Serialize, JsonSchema)]
+pub struct PaymentAccounts {
+    pub accounts: Vec<PaymentAccount>,
+    /// The accounts of the node's configuration that the organiser can use.
+    pub configured: Vec<String>,
+    /// The Stripe Connect platforms. Null unless the caller is an operator.
+    pub platforms: Option<Vec<String>>,
+    /// The value of `http.public_url`, which may be empty.
+    pub public_url: String,
+}
+
+/// A stored account, without its secrets.
+#[derive(Serialize, JsonSchema)]
+pub struct PaymentAccount {
+    pub name: String,
+    pub organiser: String,
+    pub kind: String,
+    pub label: String,
+    pub settings: BTreeMap<String, String>,
+    pub public_url: String,
+    /// The address to register with the provider. A connected account has that of its platform.
+    pub webhook_url: String,
+    pub requests_per_s: Option<u32>,
+    /// Whether it takes new payments.
+    pub is_active: bool,
+    /// False if this node's master key cannot decrypt the secrets.
+    pub is_usable: bool,
+    /// Counted by this node since it started or the account changed.
+    pub webhooks_accepted: u64,
+    pub webhooks_rejected: u64,
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AccountTestQuery {
+    /// Also opens and closes an unpaid payment in this currency. Stripe then sends a webhook.
+    pub payment_in: Option<String>,
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct RemovalQuery {
+    /// Deletes the account even if paid orders could need a refund later, or an event is unavailable.
+    pub force: bool,
+}
+
+/// An account that is not deleted takes no new payments, and continues to refund and to receive webhooks.
+#[derive(Serialize, JsonSchema)]
+pub struct AccountRemoval {
+    pub is_deleted: bool,
+    /// Payments that are open, unmatched or due to be refunded. These always keep the account.
+    pub unfinished_payments: u64,
+    /// Paid orders of events that are not archived.
+    pub paid_orders: u64,
+    pub unavailable_events: Vec<u64>,
+}
+
+/// Lists the accounts of one organiser, or else all that the caller may see.
+pub fn list(admin: &Admin, named: Option<String>, by: &Operator) -> Answer<PaymentAccounts> {
+    let (organiser, map) = (crate::organiser(named, by)?, admin.map());
+    let all = || map.payment_accounts.values();
+    let own = all().filter(|it| organiser.as_ref().is_none_or(|name| it.organiser == *name));
+    let allowed = admin
+        .providers()
+        .allowed(&map, organiser.as_deref().unwrap_or_default(), true);
+    Ok(PaymentAccounts {
+        accounts: own.map(|it| show(admin, it)).collect(),
+        configured: allowed
+            .into_iter()
+            .filter(|name| !map.payment_accounts.contains_key(*name))
+            .map(str::to_owned)
+            .collect(),
+        platforms: is_operator(by).then(|| {
+            all()
+                .filter(|it| it.kind == stored::PLATFORM)
+                .map(|it| it.name.clone())
+                .collect()
+        }),
+        public_url: admin.public_url().to_owned(),
+    })
+}
+
+pub async fn put(
+    admin: &Admin,
+    name: &str,
+    form: PaymentAccountForm,
+    by: &Operator,
+) -> Answer<PaymentAccount> {
+    let master = master(admin).await?;
+    let account = form.into_stored(admin, name, by, &master)?;
+    admin
+        .providers()
+        .open_stored(&account, &master)
+        .map_err(Problem::bad_request)?;
+    store(admin, &account).await?;
+    Ok(show(admin, &account))
+}
+
+/// Has the provider check the credentials of an account with the form's changes. Stores nothing.
+pub async fn test(
+    admin: &Admin,
+    name: &str,
+    query: AccountTestQuery,
+    form: PaymentAccountForm,
+    by: &Operator,
+) -> Answer<()> {
+    let master = master(admin).await?;
+    let account = if form == PaymentAccountForm::default() {
+        find(admin, name, by)?
+    } else {
+        form.into_stored(admin, name, by, &master)?
+    };
+    let provider = admin
+        .providers()
+        .open_stored(&account, &master)
+        .map_err(Problem::bad_request)?;
+    admin.admit_account_test(&account.organiser)?;
+    let Some(real) = provider.real() else {
+        return Ok(());
+    };
+    let failed = |why| {
+        Problem::new(
+            Reason::Conflict,
+            format!("the connection test failed: {why}"),
+        )
+    };
+    real.test().await.map_err(failed)?;
+    if let Some(currency) = query.payment_in {
+        let now_ms = admin.now_ms();
+        // No cluster has an event 0.
+        let terms = Terms {
+            id: PaymentId {
+                event: 0,
+                order: now_ms.into(),
+            },
+            amount: 10_000,
+            currency: currency.to_ascii_uppercase(),
+            started_s: now_ms / 1_000,
+        };
+        if !real.takes(&terms) {
+            return Err(Problem::bad_request(
+                "payment_in: must be a currency that the provider supports",
+            )
+            .into());
+        }
+        real.begin(terms.clone(), terms.started_s + 600)
+            .await
+            .map_err(failed)?;
+        real.close(terms).await.map_err(failed)?;
+    }
+    Ok(())
+}
+
+/// Stops new payments, and deletes the account unless its payments still need it.
+pub async fn remove(caller: &Caller, name: &str, query: RemovalQuery) -> Answer<AccountRemoval> {
+    let admin = &*caller.admin;
+    let mut account = find(admin, name, &caller.by)?;
+    must_manage(admin, &account.kind, &caller.by)?;
+    if account.is_active && account.kind != stored::PLATFORM {
+        (account.is_active, account.revision) = (false, account.revision + 1);
+        store(admin, &account).await?;
+    }
+    let mut removal = events::usage(caller, &account).await?;
+    let is_unused = removal.paid_orders == 0 && removal.unavailable_events.is_empty();
+    removal.is_deleted = removal.unfinished_payments == 0 && (is_unused || query.force);
+    if removal.is_deleted {
+        let PutPaymentAccount {
+            name,
+            organiser,
+            revision,
+            ..
+        } = account;
+        store(
+            admin,
+            &PutPaymentAccount {
+                name,
+                organiser,
+                revision: revision + 1,
+                ..Default::default()
+            },
+        )
+        .await?;
+    }
+    Ok(removal)
+}
+
+async fn store(admin: &Admin, account: &PutPaymentAccount) -> Answer<()> {
+    admin
+        .change_for_organiser(
+            &account.organiser,
+            Change::PutPaymentAccount(account.clone()),
+        )
+        .await
+}
+
+async fn master(admin: &Admin) -> Result<Arc<Master>, Problem> {
+    admin.shop_master().await.map_err(|why| {
+        Problem::new(
+            Reason::Conflict,
+            format!("cannot encrypt or decrypt secrets: {why}"),
+        )
+    })
+}
+
+fn find(admin: &Admin, name: &str, by: &Operator) -> Result<PutPaymentAccount, Problem> {
+    let map = admin.map();
+    let found = map
+        .payment_accounts
+        .get(&name.to_ascii_lowercase())
+        .filter(|it| by.knows(&it.organiser));
+    found
+        .map(|it| (**it).clone())
+        .ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
+}
+
+fn is_operator(by: &Operator) -> bool {
+    by.organiser.is_none() && by.role.may(Right::ManageNodes)
+}
+
+fn must_manage(admin: &Admin, kind: &str, by: &Operator) -> Result<(), Problem> {
+    // The platform's key reaches every connected account.
+    let why = if [stored::PLATFORM, stored::CONNECTED].contains(&kind) && !is_operator(by) {
+        "only an operator can change Stripe Connect accounts and their fees. Ask the operator"
+    } else if admin.must_not_outlive(by, 0).is_err() {
+        "a user or key that expires cannot change payment accounts. Ask a colleague whose access does not expire"
+    } else {
+        return Ok(());
+    };
+    Err(Problem::new(Reason::Forbidden, why))
+}
+
+fn show(admin: &Admin, account: &PutPaymentAccount) -> PaymentAccount {
+    let map = admin.map();
+    let receiver = map
+        .payment_accounts
+        .get(&account.platform)
+        .map_or(account, |it| &**it);
+    let webhooks = admin.providers().get(&account.name).map(|it| it.webhooks());
+    PaymentAccount {
+        name: account.name.clone(),
+        organiser: account.organiser.clone(),
+        kind: account.kind.clone(),
+        label: account.label.clone(),
+        settings: stored::settings(account),
+        public_url: account.public_url.clone(),
+        webhook_url: format!("{}/payments/{}/webhook", receiver.public_url, receiver.name),
+        requests_per_s: account.requests_per_s,
+        is_active: account.is_active,
+        is_usable: webhooks.is_some(),
+        webhooks_accepted: webhooks.as_ref().map_or(0, |it| it.accepted),
+        webhooks_rejected: webhooks.as_ref().map_or(0, |it| it.rejected),
+    }
+}

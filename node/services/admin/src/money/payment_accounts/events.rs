@@ -1,0 +1,175 @@
+//! Binds an event to payment accounts, and counts the payments that depend on an account.
+
+use std::collections::BTreeMap;
+
+use domain::ids::SaleId;
+use domain::{ChargeDisposition, Sale};
+use futures::FutureExt as _;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::Problem;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{AccountRemoval, is_operator};
+use crate::Admin;
+use crate::money::till::events::{Caller, read};
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct EventAccounts {
+    pub organiser: String,
+    /// The accounts that take new payments. The first is the default.
+    pub accounts: Vec<String>,
+    /// False if the event follows its organiser's default.
+    pub is_bound: bool,
+    /// The accounts to which it can be bound.
+    pub available: Vec<String>,
+    /// By account. Empty for an archived event.
+    pub usage: BTreeMap<String, AccountUsage>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct AccountUsage {
+    /// Payments that are open, unmatched or due to be refunded.
+    pub unfinished_payments: u64,
+    pub paid_orders: u64,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BindAccounts {
+    /// In the order in which buyers see them. An empty list restores the organiser's default.
+    pub accounts: Vec<String>,
+}
+
+pub async fn show(admin: &Admin, event_id: u64, by: &Operator) -> Answer<EventAccounts> {
+    let usage = read(admin, event_id, |_| false, |sale, _| count(sale)).await?;
+    let (organiser, map, providers) = (
+        admin.entry(event_id)?.organiser,
+        admin.map(),
+        admin.providers(),
+    );
+    Ok(EventAccounts {
+        accounts: providers
+            .of_event(SaleId(event_id))
+            .iter()
+            .map(|it| it.name.as_str().to_owned())
+            .collect(),
+        is_bound: map.payment_bindings.contains_key(&event_id),
+        available: available(admin, event_id, &organiser, by),
+        organiser,
+        usage,
+    })
+}
+
+pub async fn bind(
+    admin: &Admin,
+    event_id: u64,
+    request: BindAccounts,
+    by: &Operator,
+) -> Answer<()> {
+    let organiser = admin.entry(event_id)?.organiser;
+    let allowed = available(admin, event_id, &organiser, by);
+    let mut names: Vec<String> = Vec::new();
+    for typed in &request.accounts {
+        let name = allowed
+            .iter()
+            .find(|name| name.eq_ignore_ascii_case(typed.trim()))
+            .ok_or_else(|| {
+                Problem::bad_request(format!(
+                    "accounts: must be active accounts of the event's organiser: [{}]",
+                    allowed.join(", ")
+                ))
+            })?;
+        if !names.contains(name) {
+            names.push(name.clone());
+        }
+    }
+    let change = Change::BindPaymentAccounts(BindPaymentAccounts {
+        sale_id: event_id,
+        names,
+    });
+    admin.change_for_organiser(&organiser, change).await
+}
+
+/// Only an operator can add a shared account for an organiser that has its own, because that avoids the platform's fee.
+fn available(admin: &Admin, event_id: u64, organiser: &str, by: &Operator) -> Vec<String> {
+    let map = admin.map();
+    let defaults = admin.providers().defaults(&map, organiser);
+    let bound = map.payment_bindings.get(&event_id);
+    let all = admin
+        .providers()
+        .allowed(&map, organiser, true)
+        .into_iter()
+        .map(str::to_owned);
+    all.filter(|name| {
+        is_operator(by)
+            || defaults.contains(&name.as_str())
+            || bound.is_some_and(|it| it.contains(name))
+    })
+    .collect()
+}
+
+/// Adds up what still depends on an account, in all events that could have used it.
+pub(super) async fn usage(
+    caller: &Caller,
+    account: &PutPaymentAccount,
+) -> Result<AccountRemoval, Problem> {
+    let (admin, map) = (&*caller.admin, caller.admin.map());
+    let events = map
+        .sales
+        .values()
+        .filter(|it| it.state != cluster::map::SaleState::Reserved);
+    let events: Vec<_> = events
+        .filter(|it| {
+            it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id)
+        })
+        .cloned()
+        .collect();
+    let (read, unavailable) = caller
+        .each(&events, "payment-accounts", |event_id| {
+            show(admin, event_id, &caller.by).boxed()
+        })
+        .await?;
+    let usages = || {
+        read.iter()
+            .filter_map(|event| event.usage.get(&account.name))
+    };
+    let strays = map
+        .strays
+        .keys()
+        .filter(|id| id.provider == account.name)
+        .count() as u64;
+    Ok(AccountRemoval {
+        is_deleted: false,
+        unfinished_payments: strays + usages().map(|it| it.unfinished_payments).sum::<u64>(),
+        paid_orders: usages().map(|it| it.paid_orders).sum(),
+        unavailable_events: unavailable.iter().map(|it| it.event_id).collect(),
+    })
+}
+
+fn count(sale: &Sale) -> BTreeMap<String, AccountUsage> {
+    let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
+    for payment in (0..sale.payment_places()).filter_map(|place| sale.payment_at(place)) {
+        if payment.is_open {
+            usage
+                .entry(payment.provider.as_str().to_owned())
+                .or_default()
+                .unfinished_payments += 1;
+        }
+        for charge in &payment.charges {
+            let usage = usage
+                .entry(payment.taker(charge).as_str().to_owned())
+                .or_default();
+            if charge.owed() > 0 || charge.lot == ChargeDisposition::Unmatched {
+                usage.unfinished_payments += 1;
+            } else if charge.lot == ChargeDisposition::Pays
+                && charge.refunded() < charge.money.amount
+            {
+                usage.paid_orders += 1;
+            }
+        }
+    }
+    usage
+}

@@ -1,0 +1,217 @@
+//! Validates the settings of a payment account, merges them with the stored ones, and encrypts the secrets.
+
+use std::collections::BTreeMap;
+
+use domain::Payment;
+use onsale_api::operation::Operator;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::{requests, team};
+use onsale_engine::privacy::Master;
+use onsale_engine::providers::stored::{self, Field, Settings};
+use proto::log::v1::PutPaymentAccount;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{is_operator, must_manage};
+use crate::Admin;
+
+const NAME_MAX: usize = 20;
+const SECRET_BYTES_MAX: usize = 8 << 10;
+
+/// Creates or changes an account. What is omitted stays as it is.
+#[derive(Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PaymentAccountForm {
+    /// Defaults to the caller's organiser, and cannot be changed.
+    organiser: Option<String>,
+    /// `stripe`, `paypal`, `alipay`, `wechatpay` or `unionpay`; for operators also `stripe_platform` or `stripe_connect`.
+    /// Cannot be changed.
+    kind: Option<String>,
+    /// A name for staff.
+    label: Option<String>,
+    /// Where buyers and the provider reach `/payments/` on the nodes. Defaults to `http.public_url`.
+    public_url: Option<String>,
+    /// The settings and secrets of the kind. A new API address needs all secrets again.
+    settings: BTreeMap<String, AccountSetting>,
+    /// The provider's rate limit for each endpoint; 0 for none.
+    requests_per_s: Option<u32>,
+    /// Whether it takes new payments. A new account does.
+    is_active: Option<bool>,
+}
+
+#[derive(PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+enum AccountSetting {
+    Text(String),
+    Flag(bool),
+    Number(serde_json::Number),
+}
+
+impl PaymentAccountForm {
+    /// Returns the account as the map would keep it.
+    pub(super) fn into_stored(
+        self,
+        admin: &Admin,
+        name: &str,
+        by: &Operator,
+        master: &Master,
+    ) -> Result<PutPaymentAccount, Problem> {
+        let (name, map) = (name.to_ascii_lowercase(), admin.map());
+        let organiser = crate::organiser(self.organiser, by)?;
+        let kind = self.kind.map(|kind| kind.trim().to_ascii_lowercase());
+        let mut account = match map.payment_accounts.get(&name) {
+            Some(known) if organiser.as_ref().is_some_and(|it| *it != known.organiser) => {
+                return Err(taken());
+            }
+            Some(known) if kind.as_ref().is_some_and(|it| *it != known.kind) => {
+                return Err(Problem::bad_request(
+                    "kind: cannot be changed. Add another account",
+                ));
+            }
+            Some(known) => (**known).clone(),
+            None => new(
+                admin,
+                name,
+                organiser.unwrap_or_default(),
+                kind.unwrap_or_default(),
+            )?,
+        };
+        must_manage(admin, &account.kind, by)?;
+        account.revision += 1;
+        account.is_active = self.is_active.unwrap_or(account.is_active);
+        account.requests_per_s = self.requests_per_s.or(account.requests_per_s);
+        if let Some(label) = self.label {
+            requests::text("label", label.trim(), false)?;
+            account.label = label.trim().to_owned();
+        }
+        if let Some(url) = self.public_url.filter(|url| !url.trim().is_empty()) {
+            account.public_url = team::console_url(&url)
+                .map_err(|why| Problem::bad_request(format!("public_url: {why}")))?
+                .to_owned();
+        }
+
+        let addresses = stored::addresses(&account);
+        let (settings, entered) = merge(&account, self.settings)?;
+        account.settings = json!(settings).to_string();
+        if stored::addresses(&account) != addresses {
+            account.is_trusted = is_operator(by);
+        }
+        let mut secrets = stored::decrypt(&account, master).unwrap_or_default();
+        secrets.extend(entered);
+        for (name, field) in stored::fields(&account.kind) {
+            let why = match field {
+                Field::Address | Field::Text if !settings.contains_key(*name) => "is required",
+                Field::Secret if !secrets.contains_key(*name) => {
+                    "is required for a new account or API address"
+                }
+                _ => continue,
+            };
+            return Err(Problem::bad_request(format!("{name}: {why}")));
+        }
+        if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {
+            account.platform = platform.to_ascii_lowercase();
+            if let Some(other) =
+                stored::connected(&map, &account.platform, id).filter(|it| it.name != account.name)
+            {
+                return Err(Problem::bad_request(format!(
+                    "account_id: is already connected as {}",
+                    other.name
+                )));
+            }
+        }
+        let encrypted = stored::encrypt(&account, &secrets, master);
+        account.encrypted_secrets = encrypted
+            .ok_or_else(|| Problem::new(Reason::Internal, "cannot encrypt the secrets"))?
+            .into();
+        Ok(account)
+    }
+}
+
+fn new(
+    admin: &Admin,
+    name: String,
+    organiser: String,
+    kind: String,
+) -> Result<PutPaymentAccount, Problem> {
+    if !(1..=NAME_MAX).contains(&name.len())
+        || !name
+            .bytes()
+            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+    {
+        return Err(Problem::bad_request(format!(
+            "name: must be 1 to {NAME_MAX} letters, digits or hyphens"
+        )));
+    }
+    if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str())
+        || admin.providers().find(&name).is_some()
+    {
+        return Err(taken());
+    }
+    if stored::fields(&kind).is_empty() {
+        return Err(Problem::bad_request(format!(
+            "kind: must be one of {}",
+            stored::KINDS.map(|(kind, _)| kind).join(", ")
+        )));
+    }
+    let organiser = if kind == stored::PLATFORM {
+        String::new()
+    } else {
+        organiser
+    };
+    Ok(PutPaymentAccount {
+        name,
+        organiser,
+        kind,
+        public_url: admin.console_url(""),
+        is_active: true,
+        ..Default::default()
+    })
+}
+
+fn taken() -> Problem {
+    Problem::new(
+        Reason::AlreadyExists,
+        "name: is already in use. Choose another",
+    )
+}
+
+/// Returns all plain settings, and the secrets that were entered.
+fn merge(
+    account: &PutPaymentAccount,
+    changes: BTreeMap<String, AccountSetting>,
+) -> Result<(Settings, Settings), Problem> {
+    let fields = stored::fields(&account.kind);
+    let (mut settings, mut secrets) = (stored::settings(account), Settings::new());
+    for (name, value) in changes {
+        let Some((_, field)) = fields.iter().find(|(known, _)| *known == name) else {
+            let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
+            return Err(Problem::bad_request(format!(
+                "settings: a {} account has only {}",
+                account.kind,
+                names.join(", ")
+            )));
+        };
+        let text = match value {
+            AccountSetting::Text(text) => text.trim_start_matches('\u{feff}').trim().to_owned(),
+            other => json!(other).to_string(),
+        };
+        let wrong = |why: &str| Err(Problem::bad_request(format!("{name}: {why}")));
+        match field {
+            _ if text.is_empty() => settings.remove(&name),
+            Field::Secret if text.len() > SECRET_BYTES_MAX => {
+                return wrong("must be at most 8 KiB");
+            }
+            Field::Secret => secrets.insert(name, text),
+            Field::Flag if text.parse::<bool>().is_err() => return wrong("must be true or false"),
+            Field::Address if text.contains(['@', '?', '#', ' ']) => {
+                return wrong("must be a URL without credentials, query or fragment");
+            }
+            _ => {
+                requests::text(&name, &text, true)?;
+                settings.insert(name, text)
+            }
+        };
+    }
+    Ok((settings, secrets))
+}

@@ -1,0 +1,248 @@
+//! Voids and refunds at the counter. The refund, its reason and its till entry are one command.
+
+use domain::Sale;
+use domain::command::{self, CommandKind, Service};
+use domain::ids::{IdempotencyKey, OrderId};
+use domain::rejection::Rejection;
+use domain::till::{Method, Purpose, Tender};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::responses::Applied;
+use onsale_auth::role::Right;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::money::refunds::notes;
+use crate::money::till::{self, PaymentMethod};
+use crate::{Admin, seller};
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CounterRefund {
+    /// `policy` (the default) applies the order's refund terms. `void` undoes a whole sale at a counter within 30
+    /// minutes. `full` overrides the policy, and requires `money:refund` and a reason.
+    terms: RefundTerms,
+    /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
+    places: Vec<u16>,
+    /// The quote's `difference`. The request is refused if it has changed.
+    difference: Option<i64>,
+    /// How the counter pays the buyer. Without it, the refund stays owed until the buyer collects it.
+    method: Option<PaymentMethod>,
+    /// Stored encrypted, and shown only to staff.
+    reason: String,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+enum RefundTerms {
+    Void,
+    #[default]
+    Policy,
+    Full,
+}
+
+/// The money of a refund or an exchange, in minor units.
+#[derive(Serialize, JsonSchema)]
+pub struct CounterQuote {
+    /// `due` less `refund`.
+    difference: i64,
+    /// What the buyer pays at the counter.
+    due: i64,
+    /// What the old tickets contribute to the new ones.
+    credit: i64,
+    refund: i64,
+    /// The part of the refund that the counter pays. The rest goes to the payment provider or the voucher.
+    at_counter: i64,
+    /// What was paid for the old tickets and is neither credited nor refunded.
+    kept: i64,
+    /// How the buyer last paid for the order at a counter.
+    method: Option<PaymentMethod>,
+}
+
+impl From<RefundTerms> for command::RefundTerms {
+    fn from(terms: RefundTerms) -> Self {
+        match terms {
+            RefundTerms::Void => Self::Void,
+            RefundTerms::Policy => Self::Policy,
+            RefundTerms::Full => Self::Full,
+        }
+    }
+}
+
+impl CounterQuote {
+    pub(crate) fn of(
+        sale: &Sale,
+        order: OrderId,
+        quote: domain::sale::CounterQuote,
+    ) -> CounterQuote {
+        let domain::sale::CounterQuote {
+            due,
+            credit,
+            refund,
+            at_counter,
+            kept,
+        } = quote;
+        CounterQuote {
+            difference: quote.difference(),
+            due,
+            credit,
+            refund,
+            at_counter,
+            kept,
+            method: paid_by(sale, order),
+        }
+    }
+}
+
+fn paid_by(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
+    let paid = sale.till_entries(order).rfind(|entry| entry.amount > 0)?;
+    let is_credit = paid.purpose == Purpose::Exchange && paid.tender.method == Method::Other;
+    (!is_credit).then(|| paid.tender.method.into())
+}
+
+pub(crate) fn must_be_upgraded(admin: &Admin) -> Result<(), Problem> {
+    admin.must_have_reached(CommandKind::RefundAtCounter.about().level)
+}
+
+pub(crate) fn check_override(
+    by: &Operator,
+    is_overridden: bool,
+    reason: &str,
+) -> Result<(), Problem> {
+    if is_overridden && !by.role.may(Right::Refund) {
+        let why = "overriding the event policy requires the permission money:refund. Ask a manager";
+        return Err(Problem::new(Reason::Forbidden, why).with("right", Right::Refund));
+    }
+    requests::text("reason", reason, is_overridden)
+}
+
+pub(crate) fn tender(
+    admin: &Admin,
+    by: &Operator,
+    event_id: u64,
+    method: Option<PaymentMethod>,
+) -> Tender {
+    Tender {
+        defers_refund: method.is_none(),
+        ..till::tender(admin, by, event_id, method.unwrap_or_default().into())
+    }
+}
+
+/// Puts a sale's refusal into the counter's words. `not_allowed` says why the terms do not apply.
+pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal {
+    let problem = match refusal.into() {
+        Refusal::Problem(problem) => problem,
+        elsewhere => return elsewhere,
+    };
+    let why = match problem.reason.as_str() {
+        "AMOUNT_NOT_ALLOWED" => {
+            let why =
+                "the amount has changed since it was quoted. Check the new amount and try again";
+            return Problem::new(Reason::Conflict, why).into();
+        }
+        "NOT_RETURNABLE" => not_allowed,
+        "PART_OF_SEASON" => {
+            "one performance of a season ticket can be refunded or exchanged only with a manager's override"
+        }
+        "PAYMENT_OPEN" => {
+            "an exchange for these tickets is still being completed. Try again in a minute"
+        }
+        "ANOTHER_CURRENCY" => {
+            "the other event has no prices in this order's currency. Refund the tickets and sell new ones"
+        }
+        "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones",
+        "TICKET_USED" => {
+            "a selected ticket is checked in. If that was a mistake, undo the scan first"
+        }
+        _ => return problem.into(),
+    };
+    problem.because(why).into()
+}
+
+impl RefundTerms {
+    fn not_allowed(self) -> &'static str {
+        if self == RefundTerms::Void {
+            "only a whole, unchanged sale at the counter can be voided, within 30 minutes. Refund the tickets instead"
+        } else {
+            "the event policy allows no refund of these tickets now. A manager can override it"
+        }
+    }
+}
+
+pub async fn quote(
+    admin: &Admin,
+    event_id: u64,
+    order: OrderId,
+    asked: CounterRefund,
+) -> Answer<CounterQuote> {
+    must_be_upgraded(admin)?;
+    let (places, terms) = (requests::places("places", &asked.places)?, asked.terms);
+    let quote = admin.report(event_id, move |sale, now_ms| {
+        let quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
+        Ok::<_, Rejection>(CounterQuote::of(sale, order, quote))
+    });
+    quote
+        .await?
+        .map_err(|why| reworded(Problem::rejected(why), terms.not_allowed()))
+}
+
+pub async fn refund(
+    admin: &Admin,
+    by: &Operator,
+    (event_id, order): (u64, OrderId),
+    key: IdempotencyKey,
+    asked: CounterRefund,
+) -> Answer<Applied> {
+    check_override(by, asked.terms == RefundTerms::Full, &asked.reason)?;
+    let places = requests::places("places", &asked.places)?;
+    let note = notes::seal(admin, event_id, &asked.reason).await?;
+    admin.add_house_box_office(by).await?;
+    let ask = Box::new(command::CounterRefund {
+        order,
+        places,
+        terms: asked.terms.into(),
+        difference: asked.difference,
+        note,
+        tender: tender(admin, by, event_id, asked.method),
+    });
+    let done = admin
+        .command_as(
+            seller(by),
+            event_id,
+            key,
+            Service::RefundAtCounter { ask }.into(),
+        )
+        .await;
+    let done = done.map_err(|refusal| reworded(refusal, asked.terms.not_allowed()))?;
+    Ok(admin.with_places(done).await)
+}
+
+/// Voids a fresh sale at the counter, and cancels any other order in the name of its partner.
+pub async fn cancel(
+    admin: &Admin,
+    by: &Operator,
+    event_id: u64,
+    key: IdempotencyKey,
+    order: OrderId,
+) -> Answer<Applied> {
+    let found = admin.report(event_id, move |sale, now_ms| {
+        // A retry has to send the same command again.
+        let is_void = sale
+            .till_entries(order)
+            .any(|entry| entry.purpose == Purpose::Void)
+            || sale
+                .quote_counter_refund(order, &[], command::RefundTerms::Void, now_ms)
+                .is_ok();
+        is_void.then(|| paid_by(sale, order))
+    });
+    let Some(method) = found.await? else {
+        return admin.cancel_order(event_id, key, order).await;
+    };
+    let void = CounterRefund {
+        terms: RefundTerms::Void,
+        method,
+        ..CounterRefund::default()
+    };
+    refund(admin, by, (event_id, order), key, void).await
+}

@@ -1,0 +1,181 @@
+//! What staff do about a refund that the provider does not make: try it again, or record that it was made another way.
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, OrderId};
+use domain::rejection::Rejection;
+use domain::{Charge, ChargeName, Payment};
+use onsale_api::ledger::shown;
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::{requests, responses};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Admin;
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RetryRefund {
+    /// The provider's ID for the charge. Required if the order has several.
+    pub charge: Option<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ManualRefund {
+    /// The provider's ID for the charge. Required if the order has several.
+    pub charge: Option<String>,
+    /// In minor units. The default is all that is due.
+    pub amount: Option<i64>,
+    pub method: ManualRefundMethod,
+    /// The ID of the transfer or refund, without personal data. The same reference is recorded only once.
+    #[serde(default)]
+    pub reference: String,
+    /// Records the refund although the provider is still asked for it, or the charge is disputed.
+    #[serde(default)]
+    pub force: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ManualRefundMethod {
+    /// From your own funds, such as a bank account.
+    Bank,
+    /// In the provider's dashboard.
+    Provider,
+}
+
+pub async fn payment(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
+    let found = admin
+        .report(event_id, move |sale, _| sale.payment(order).cloned())
+        .await?;
+    Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
+}
+
+pub async fn retry(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    order: OrderId,
+    ask: RetryRefund,
+) -> Answer<responses::Applied> {
+    let payment = payment(admin, event_id, order).await?;
+    let (charge, _) = choose(&payment, ask.charge.as_deref())?;
+    let answer = admin
+        .command(event_id, key, Service::RetryRefund { order, charge }.into())
+        .await;
+    explain(answer, |_| {
+        "no refund of this charge has stopped. It is paid, or is still being tried".into()
+    })
+}
+
+pub async fn record(
+    admin: &Admin,
+    event_id: u64,
+    key: IdempotencyKey,
+    order: OrderId,
+    ask: ManualRefund,
+) -> Answer<responses::Applied> {
+    let reference = ask.reference.trim();
+    requests::text("reference", reference, false)?;
+    if ask.amount.is_some_and(|amount| amount <= 0) {
+        return Err(Problem::bad_request("amount: must be greater than zero").into());
+    }
+    if admin
+        .strays(Some(event_id))
+        .payments
+        .iter()
+        .any(|it| it.order_id == onsale_api::text::id_text(order.0))
+    {
+        return admin
+            .close_stray(event_id, order.0, ask.charge.as_deref(), ask.amount)
+            .await;
+    }
+    let payment = payment(admin, event_id, order).await?;
+    let (name, charge) = choose(&payment, ask.charge.as_deref())?;
+    let at_provider = ask.method == ManualRefundMethod::Provider;
+    let record = Service::RecordManualRefund {
+        order,
+        charge: name,
+        amount: ask.amount.unwrap_or(0),
+        reference: reference.to_owned(),
+        at_provider,
+        force: ask.force,
+    };
+    explain(admin.command(event_id, key, record.into()).await, |most| {
+        let mut known = charge
+            .outside()
+            .manual
+            .iter()
+            .chain(&charge.outside().refunds);
+        if !reference.is_empty() && known.any(|(_, it)| it.reference == reference) {
+            "reference: a different refund is recorded under it. Enter another reference".into()
+        } else if at_provider && !ask.force && charge.outside().reported() > 0 {
+            format!(
+                "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
+                 further one, repeat with force",
+                shown(charge.outside().reported(), charge.money.currency())
+            )
+        } else if !at_provider && most < charge.owed() {
+            "the provider is still asked for this refund, so the buyer could be paid twice. Check in its dashboard \
+             that the refund is not pending, then repeat with force".into()
+        } else if most == 0 {
+            "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first".into()
+        } else {
+            format!(
+                "amount: enter the amount that was paid, at most {}",
+                shown(most, charge.money.currency())
+            )
+        }
+    })
+}
+
+fn choose<'a>(
+    payment: &'a Payment,
+    named: Option<&str>,
+) -> Result<(ChargeName, &'a Charge), Problem> {
+    // Paid refunds count too, so that a repeated request means the same charge.
+    let goes_back = |it: &Charge| it.owed() > 0 || it.refunded() > 0 || it.unmatched() > 0;
+    let meant = payment.charges.iter().filter(|it| match named {
+        Some(name) => it.reference.as_bytes() == name.trim().as_bytes(),
+        None => payment.charges.len() == 1 || goes_back(it),
+    });
+    if named.is_none() && payment.charges.len() > 1 && meant.clone().count() != 1 {
+        let ids = payment
+            .charges
+            .iter()
+            .map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
+        return Err(Problem::bad_request(format!(
+            "charge: the order has several charges. Name one of them: {}",
+            Vec::from_iter(ids).join(", ")
+        )));
+    }
+    // Two providers may use the same ID.
+    let charge = meant
+        .max_by_key(|it| it.owed())
+        .ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?;
+    Ok((
+        ChargeName {
+            provider: payment.taker(charge),
+            reference: charge.reference.clone(),
+        },
+        charge,
+    ))
+}
+
+/// Replaces the general text of a refused amount. `why` gets the most that is allowed.
+fn explain<T>(mut answer: Answer<T>, why: impl FnOnce(i64) -> String) -> Answer<T> {
+    if let Err(Refusal::Problem(problem)) = &mut answer
+        && problem.reason == "AMOUNT_NOT_ALLOWED"
+    {
+        let most = problem
+            .in_the_way
+            .remove("most")
+            .and_then(|most| most.parse().ok());
+        problem.detail = why(most.unwrap_or(0));
+        if most.unwrap_or(0) == 0 {
+            return Err(Problem::new(Reason::Conflict, problem.detail.clone()).into());
+        }
+    }
+    answer
+}

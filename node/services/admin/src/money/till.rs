@@ -1,0 +1,155 @@
+//! The money at the counter: cash sessions and takings.
+//!
+//! A command that moves money carries a [`tender`], and its sale records the amount. Reports add those records up.
+
+pub mod events;
+pub mod sessions;
+pub mod takings;
+
+use cluster::map::{Map, Tills};
+use domain::ids::PartnerId;
+use domain::till::{Method, Tender, counter_of};
+use onsale_api::operation::Operator;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::text::id_text;
+use onsale_auth::role::Right;
+use proto::log::v1::{Till, TillAction};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{Admin, seller};
+
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum PaymentMethod {
+    #[default]
+    Cash,
+    Card,
+    Transfer,
+    Other,
+}
+
+impl PaymentMethod {
+    /// Reads the method from the first word of a payment reference, such as `Card 4411`.
+    pub fn of_reference(reference: &str) -> PaymentMethod {
+        match reference
+            .trim()
+            .to_lowercase()
+            .split(|it: char| !it.is_alphabetic())
+            .next()
+        {
+            Some("cash" | "现金") => PaymentMethod::Cash,
+            Some("card" | "刷卡" | "银行卡") => PaymentMethod::Card,
+            Some("transfer" | "转账") => PaymentMethod::Transfer,
+            _ => PaymentMethod::Other,
+        }
+    }
+}
+
+impl From<PaymentMethod> for Method {
+    fn from(method: PaymentMethod) -> Method {
+        match method {
+            PaymentMethod::Cash => Method::Cash,
+            PaymentMethod::Card => Method::Card,
+            PaymentMethod::Transfer => Method::Transfer,
+            PaymentMethod::Other => Method::Other,
+        }
+    }
+}
+
+impl From<Method> for PaymentMethod {
+    fn from(method: Method) -> PaymentMethod {
+        match method {
+            Method::Cash => PaymentMethod::Cash,
+            Method::Card => PaymentMethod::Card,
+            Method::Transfer => PaymentMethod::Transfer,
+            Method::Other => PaymentMethod::Other,
+        }
+    }
+}
+
+/// Returns the tender for money that the caller handles now, in their current cash session if they have one.
+pub fn tender(admin: &Admin, by: &Operator, event_id: u64, method: Method) -> Tender {
+    let map = admin.map();
+    let till = current(&map, by).filter(|till| {
+        map.sales
+            .get(&event_id)
+            .is_some_and(|event| covers(till, &event.organiser))
+    });
+    Tender {
+        clerk: by.key_id.clone(),
+        seller: till.map_or(seller(by).0, |till| PartnerId(till.partner_id)),
+        session: till
+            .and_then(|till| requests::id("till_id", &till.id).ok())
+            .unwrap_or(0),
+        method,
+        ..Tender::default()
+    }
+}
+
+/// Returns the name of a key's holder, or else the key ID.
+pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
+    let map = admin.map();
+    let access = map.keys.get(key_id).and_then(|key| key.access.as_ref());
+    let holder = access.map(|access| access.holder.as_str());
+    holder
+        .filter(|name| !name.is_empty())
+        .unwrap_or(key_id)
+        .to_owned()
+}
+
+/// Returns the open session that the caller opened or joined last.
+fn current<'a>(map: &'a Map, by: &Operator) -> Option<&'a Till> {
+    let open = map.tills.open().filter(|till| by.knows(&till.organiser));
+    let joined = open.filter_map(|till| Some((joined_ms(till, by)?, till)));
+    joined.max_by_key(|(at_ms, _)| *at_ms).map(|(_, till)| till)
+}
+
+fn joined_ms(till: &Till, by: &Operator) -> Option<u64> {
+    let own = till.steps.iter().filter(|step| step.clerk == by.key_id);
+    own.filter(|step| matches!(step.action(), TillAction::Open | TillAction::Join))
+        .map(|step| step.at_ms)
+        .max()
+}
+
+/// A session of the platform's own staff covers every organiser's events.
+fn covers(till: &Till, organiser: &str) -> bool {
+    till.organiser.is_empty() || till.organiser == organiser
+}
+
+/// A clerk sees the open sessions of their own counter, and those in which they took part.
+fn is_visible(till: &Till, by: &Operator) -> bool {
+    let can_join = Tills::closing(till).is_none()
+        && counter_of(PartnerId(till.partner_id)) == counter_of(seller(by).0);
+    by.knows(&till.organiser)
+        && (by.role.may(Right::ReadMoney)
+            || can_join
+            || till.steps.iter().any(|step| step.clerk == by.key_id))
+}
+
+fn find(admin: &Admin, by: &Operator, id: u128) -> Result<Till, Problem> {
+    let map = admin.map();
+    let till = map
+        .tills
+        .get(&id_text(id))
+        .filter(|till| is_visible(till, by));
+    let why =
+        "the cash session does not exist, or belongs to other staff. Choose one from the list";
+    till.cloned()
+        .ok_or_else(|| Problem::new(Reason::UnknownTill, why))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::PaymentMethod::{self, Card, Cash, Other};
+
+    #[test]
+    fn method_is_the_first_word_of_a_reference() {
+        let methods =
+            [" CASH", "现金", "Card#4411", "cashier's cheque", ""].map(PaymentMethod::of_reference);
+        assert_eq!(methods, [Cash, Cash, Card, Other, Other]);
+    }
+}

@@ -1,0 +1,337 @@
+//! Opens, joins, reports on and closes cash sessions.
+
+use cluster::map::Tills;
+use domain::ids::IdempotencyKey;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::text::{id_text, moment_text};
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{Till, TillAction, TillStep};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::events::{Caller, TillEvent};
+use super::takings::{self, EventTakings, TakingsQuery};
+use super::{PaymentMethod, clerk_name, current, find, is_visible};
+use crate::{Admin, seller};
+
+const AMOUNT_MAX: i64 = 1_000_000_000_000;
+const PAGE_SIZE: usize = 30;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OpenTill {
+    /// The drawer's name. It defaults to the caller's, and must differ from those of the organiser's open sessions.
+    #[serde(default)]
+    name: String,
+    /// An ISO 4217 code, such as EUR.
+    currency: String,
+    /// The cash in the drawer, in minor units.
+    float: i64,
+    /// Counts the money of events in test mode instead of real money.
+    #[serde(default)]
+    test_mode: bool,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MoveCash {
+    /// In minor units: positive for cash that is put into the drawer, and negative for cash that is taken out.
+    amount: i64,
+    /// The reason. It is stored unencrypted, so it should not name a buyer.
+    note: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CloseTill {
+    /// The cash in the drawer including the float, in minor units.
+    counted: i64,
+    /// If given, the session closes only if this is still the expected cash.
+    expected: Option<i64>,
+    /// Closes the session even if events are unavailable. The stored difference then lacks their payments.
+    #[serde(default)]
+    allow_incomplete: bool,
+    /// It is stored unencrypted, so it should not name a buyer.
+    #[serde(default)]
+    note: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TillQuery {
+    /// The `next_page` of the previous response.
+    page: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct TillList {
+    /// The ID of the session that records the caller's payments.
+    current: Option<String>,
+    open: Vec<TillSession>,
+    /// Up to 30, newest first.
+    closed: Vec<TillSession>,
+    next_page: Option<String>,
+}
+
+/// Amounts are in minor units.
+#[derive(Serialize, JsonSchema)]
+pub struct TillSession {
+    till_id: String,
+    name: String,
+    /// Empty if the platform's own staff opened it.
+    organiser: String,
+    currency: String,
+    decimals: u8,
+    test_mode: bool,
+    /// Its amount is the float.
+    opening: CashRecord,
+    movements: Vec<CashRecord>,
+    /// Its amount is the counted cash.
+    closing: Option<CashRecord>,
+    /// The counted cash less the cash that was expected at closing.
+    difference: Option<i64>,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+pub struct CashRecord {
+    at: String,
+    clerk: String,
+    amount: i64,
+    note: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct TillReport {
+    session: TillSession,
+    cash_taken: i64,
+    cash_paid_out: i64,
+    /// The float, plus the movements and `cash_taken`, less `cash_paid_out`.
+    expected: i64,
+    events: Vec<EventTakings>,
+    /// The takings of events whose currency or test mode differs from the session's.
+    not_counted: Vec<EventTakings>,
+    /// The events that could not be read. Their payments are missing.
+    unavailable: Vec<TillEvent>,
+}
+
+pub fn list(admin: &Admin, by: &Operator, query: &TillQuery) -> Answer<TillList> {
+    let first = query
+        .page
+        .as_deref()
+        .map(|id| requests::id("page", id).map(id_text))
+        .transpose()?;
+    let map = admin.map();
+    let visible = map.tills.iter().rev().filter(|till| is_visible(till, by));
+    let (open, mut closed): (Vec<&Till>, Vec<&Till>) =
+        visible.partition(|till| Tills::closing(till).is_none());
+    closed.retain(|till| first.as_ref().is_none_or(|first| till.id <= *first));
+    Ok(TillList {
+        current: current(&map, by).map(|till| till.id.clone()),
+        next_page: closed.get(PAGE_SIZE).map(|till| till.id.clone()),
+        open: open.into_iter().map(|till| view(admin, till)).collect(),
+        closed: closed
+            .into_iter()
+            .take(PAGE_SIZE)
+            .map(|till| view(admin, till))
+            .collect(),
+    })
+}
+
+pub async fn open(caller: &Caller, key: IdempotencyKey, body: OpenTill) -> Answer<TillSession> {
+    requests::text("name", &body.name, false)?;
+    let currency = body.currency.trim().to_uppercase();
+    if units::currency::exponent(&currency).is_none() {
+        return Err(Problem::bad_request("currency: must be an ISO 4217 code, such as EUR").into());
+    }
+    let till = Till {
+        id: id_text(key.0),
+        organiser: caller.by.tenant().to_owned(),
+        name: match body.name.trim() {
+            "" => clerk_name(&caller.admin, &caller.by.key_id),
+            name => name.to_owned(),
+        },
+        partner_id: seller(&caller.by).0.0,
+        currency,
+        test_mode: body.test_mode,
+        steps: Vec::new(),
+    };
+    let amount = in_range("float", body.float, 0)?;
+    append(
+        caller,
+        key.0,
+        till,
+        TillStep {
+            amount,
+            ..step(caller, key, TillAction::Open)
+        },
+    )
+    .await
+}
+
+pub async fn join(caller: &Caller, key: IdempotencyKey, id: u128) -> Answer<TillSession> {
+    let till = find(&caller.admin, &caller.by, id)?;
+    append(caller, id, till, step(caller, key, TillAction::Join)).await
+}
+
+pub async fn move_cash(
+    caller: &Caller,
+    key: IdempotencyKey,
+    id: u128,
+    body: MoveCash,
+) -> Answer<TillSession> {
+    let till = find(&caller.admin, &caller.by, id)?;
+    requests::text("note", &body.note, true)?;
+    let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
+    if amount == 0 {
+        return Err(Problem::bad_request("amount: must not be zero").into());
+    }
+    append(
+        caller,
+        id,
+        till,
+        TillStep {
+            amount,
+            note,
+            ..step(caller, key, TillAction::MoveCash)
+        },
+    )
+    .await
+}
+
+pub async fn close(
+    caller: &Caller,
+    key: IdempotencyKey,
+    id: u128,
+    body: CloseTill,
+) -> Answer<TillSession> {
+    let till = find(&caller.admin, &caller.by, id)?;
+    requests::text("note", &body.note, false)?;
+    let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
+    let TillReport {
+        expected,
+        unavailable,
+        ..
+    } = report(caller, id).await?;
+    let is_open = Tills::closing(&till).is_none();
+    if is_open
+        && !body.allow_incomplete
+        && let Some(event) = unavailable.first()
+    {
+        let why = "an event is unavailable, so the expected cash may be wrong. Try again later, or allow an incomplete closing";
+        return Err(Problem::new(Reason::Conflict, why)
+            .with("event_id", event.event_id)
+            .into());
+    }
+    if is_open && body.expected.is_some_and(|shown| shown != expected) {
+        let why = "money went into or out of this till while you were counting. Check the count, and close it again";
+        return Err(Problem::new(Reason::TillChanged, why)
+            .with("expected", expected)
+            .into());
+    }
+    append(
+        caller,
+        id,
+        till,
+        TillStep {
+            amount,
+            expected,
+            note,
+            ..step(caller, key, TillAction::Close)
+        },
+    )
+    .await
+}
+
+pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
+    let query = TakingsQuery {
+        till_id: Some(id_text(id)),
+        ..TakingsQuery::default()
+    };
+    let all = takings::of_all(caller, &query).await?;
+    let session = view(&caller.admin, &find(&caller.admin, &caller.by, id)?);
+    let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) =
+        all.events.into_iter().partition(|it| {
+            (&it.currency, it.decimals, it.event.test_mode)
+                == (&session.currency, session.decimals, session.test_mode)
+        });
+    let cash = events
+        .iter()
+        .flat_map(|event| &event.totals)
+        .filter(|total| total.method == PaymentMethod::Cash);
+    let (cash_taken, cash_paid_out) = cash.fold((0_i64, 0_i64), |(taken, paid), total| {
+        (taken + total.taken, paid + total.paid_out)
+    });
+    let moved: i64 = session
+        .movements
+        .iter()
+        .map(|movement| movement.amount)
+        .sum();
+    let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
+    Ok(TillReport {
+        session,
+        cash_taken,
+        cash_paid_out,
+        expected,
+        events,
+        not_counted,
+        unavailable: all.unavailable,
+    })
+}
+
+fn in_range(field: &str, amount: i64, least: i64) -> Result<i64, Problem> {
+    if !(least..=AMOUNT_MAX).contains(&amount) {
+        return Err(Problem::bad_request(format!(
+            "{field}: must be between {least} and {AMOUNT_MAX} minor units"
+        )));
+    }
+    Ok(amount)
+}
+
+fn step(caller: &Caller, key: IdempotencyKey, action: TillAction) -> TillStep {
+    TillStep {
+        action: action.into(),
+        call: id_text(key.0),
+        clerk: caller.by.key_id.clone(),
+        at_ms: caller.admin.confirmed_ms(),
+        ..TillStep::default()
+    }
+}
+
+async fn append(caller: &Caller, id: u128, till: Till, step: TillStep) -> Answer<TillSession> {
+    let (admin, organiser) = (&*caller.admin, till.organiser.clone());
+    let change = Change::AppendToTill(Till {
+        steps: vec![step],
+        ..till
+    });
+    // Colleagues who join the session handle money as its partner.
+    admin.add_house_box_office(&caller.by).await?;
+    admin.change_for_organiser(&organiser, change).await?;
+    Ok(view(admin, &find(admin, &caller.by, id)?))
+}
+
+fn view(admin: &Admin, till: &Till) -> TillSession {
+    let record = |step: &TillStep| CashRecord {
+        at: moment_text(step.at_ms),
+        clerk: clerk_name(admin, &step.clerk),
+        amount: step.amount,
+        note: step.note.clone(),
+    };
+    let movements = till
+        .steps
+        .iter()
+        .filter(|step| step.action() == TillAction::MoveCash);
+    TillSession {
+        till_id: till.id.clone(),
+        name: till.name.clone(),
+        organiser: till.organiser.clone(),
+        currency: till.currency.clone(),
+        decimals: units::currency::exponent(&till.currency).unwrap_or(0) as u8,
+        test_mode: till.test_mode,
+        opening: till.steps.first().map(record).unwrap_or_default(),
+        movements: movements.map(record).collect(),
+        closing: Tills::closing(till).map(record),
+        difference: Tills::closing(till).map(|step| step.amount - step.expected),
+    }
+}

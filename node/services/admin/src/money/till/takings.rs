@@ -1,0 +1,270 @@
+//! Adds up the till entries of a cash session or a period, and compares each event's with its ledger.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use cluster::map::Tills;
+use domain::Sale;
+use domain::ids::{OrderId, PartnerId};
+use domain::ledger::{Account, Cause};
+use domain::till::{Purpose, TillEntry, counter_of};
+use futures::FutureExt as _;
+use onsale_api::accounting::LocalPeriod;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::Problem;
+use onsale_api::requests;
+use onsale_api::text::{id_text, moment_text};
+use onsale_api::time_zone::Zone;
+use onsale_auth::role::Right;
+use onsale_engine::archive::ArchiveNote;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::events::{Caller, TillEvent, read};
+use super::{PaymentMethod, clerk_name, covers, find};
+use crate::Admin;
+use crate::money::currency;
+
+const PAYMENTS_MAX: usize = 500;
+/// How far a payment's time can lie outside its session, whose times come from another clock.
+const SLACK_MS: u64 = 3_600_000;
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TakingsQuery {
+    /// Limits the takings to one cash session. Without it, a caller who lacks `money:read` gets only their own.
+    pub till_id: Option<String>,
+    /// The start of the period (inclusive), such as 2027-01-01. Without an offset, it is the venue's local time.
+    pub from: Option<String>,
+    /// The end of the period (exclusive).
+    pub until: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct Takings {
+    /// The events that have payments.
+    pub events: Vec<EventTakings>,
+    /// The events that could not be read. Their payments are missing.
+    pub unavailable: Vec<TillEvent>,
+}
+
+/// Amounts are in minor units.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct EventTakings {
+    pub event: TillEvent,
+    pub currency: String,
+    pub decimals: u8,
+    pub totals: Vec<TakingsTotal>,
+    /// The latest 500, newest first. `totals` covers all.
+    pub payments: Vec<TillPayment>,
+    pub reconciliation: TillReconciliation,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct TakingsTotal {
+    pub key_id: String,
+    pub clerk: String,
+    pub method: PaymentMethod,
+    /// Whether the clerk had a cash session.
+    pub in_session: bool,
+    pub count: u32,
+    pub taken: i64,
+    pub paid_out: i64,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct TillPayment {
+    pub at: String,
+    pub order_id: String,
+    pub number: u32,
+    pub clerk: String,
+    /// sale, void, refund, exchange or payout.
+    pub purpose: String,
+    pub method: PaymentMethod,
+    /// Negative if it was paid out.
+    pub amount: i64,
+}
+
+/// `these_takings` + `other_takings` - `refunds_owed` + `outside_tills` = `ledger`.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct TillReconciliation {
+    pub these_takings: i64,
+    /// What the same counters took for this event at other times, or in other sessions.
+    pub other_takings: i64,
+    pub refunds_owed: i64,
+    /// Commission, and money that no till recorded, such as a refund that was marked as paid.
+    pub outside_tills: i64,
+    /// The balance of those counters' partner accounts, before any settlement.
+    pub ledger: i64,
+}
+
+impl TakingsQuery {
+    fn session(&self) -> Result<Option<u128>, Problem> {
+        self.till_id
+            .as_deref()
+            .map(|id| requests::id("till_id", id))
+            .transpose()
+    }
+
+    fn period(&self) -> LocalPeriod {
+        LocalPeriod {
+            from: self.from.clone(),
+            until: self.until.clone(),
+        }
+    }
+}
+
+pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
+    let (admin, by) = (&*caller.admin, &caller.by);
+    query.period().at(&Zone::default())?;
+    let mut events = admin.events_known_to(by);
+    if let Some(id) = query.session()? {
+        let till = find(admin, by, id)?;
+        events.retain(|event| covers(&till, &event.organiser));
+    }
+    let route = format!(
+        "takings?{}",
+        serde_urlencoded::to_string(query).expect("has only strings")
+    );
+    let (mut events, unavailable) = caller
+        .each(&events, &route, move |id| {
+            of_event(admin, by, id, query).boxed()
+        })
+        .await?;
+    events.retain(|event| !event.totals.is_empty());
+    Ok(Takings {
+        events,
+        unavailable,
+    })
+}
+
+pub async fn of_event(
+    admin: &Admin,
+    by: &Operator,
+    event_id: u64,
+    query: &TakingsQuery,
+) -> Answer<EventTakings> {
+    let (session, period) = (query.session()?, query.period().at(&admin.zone(event_id))?);
+    let (mut from_ms, mut until_ms) = (period.start, period.end);
+    if let Some(id) = session {
+        let till = find(admin, by, id)?;
+        from_ms = till
+            .steps
+            .first()
+            .map_or(0, |step| step.at_ms.saturating_sub(SLACK_MS));
+        until_ms =
+            Tills::closing(&till).map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
+    }
+    let clerk = (session.is_none() && !by.role.may(Right::ReadMoney)).then(|| by.key_id.clone());
+    let is_wanted = move |entry: &TillEntry| {
+        entry.amount != 0
+            && period.contains(&entry.at_ms)
+            && session.is_none_or(|id| id == entry.tender.session)
+            && clerk.as_ref().is_none_or(|id| *id == entry.tender.clerk)
+    };
+    let is_relevant = move |note: &ArchiveNote| {
+        note.till_period_ms
+            .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
+    };
+    let mut takings = read(admin, event_id, is_relevant, move |sale, _| {
+        add_up(sale, is_wanted)
+    })
+    .await?;
+    takings.event = TillEvent::of(admin, event_id)?;
+    for total in &mut takings.totals {
+        total.clerk = clerk_name(admin, &total.key_id);
+    }
+    for payment in &mut takings.payments {
+        payment.clerk = clerk_name(admin, &payment.clerk);
+    }
+    Ok(takings)
+}
+
+fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool) -> EventTakings {
+    let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry)));
+    entries.sort_by_key(|entry| Reverse(entry.at_ms));
+    let mut totals = BTreeMap::new();
+    for entry in &entries {
+        let tender = &entry.tender;
+        let (method, in_session) = (PaymentMethod::from(tender.method), tender.session != 0);
+        let total = totals
+            .entry((tender.clerk.clone(), method, in_session))
+            .or_insert_with(|| TakingsTotal {
+                key_id: tender.clerk.clone(),
+                method,
+                in_session,
+                ..TakingsTotal::default()
+            });
+        total.count += 1;
+        total.taken += entry.amount.max(0);
+        total.paid_out -= entry.amount.min(0);
+    }
+    let (currency, decimals) = currency(sale);
+    EventTakings {
+        event: TillEvent::default(),
+        currency,
+        decimals,
+        totals: totals.into_values().collect(),
+        payments: entries
+            .iter()
+            .take(PAYMENTS_MAX)
+            .map(|entry| payment(sale, entry))
+            .collect(),
+        reconciliation: reconcile(sale, &entries),
+    }
+}
+
+fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
+    let purpose = match entry.purpose {
+        Purpose::Sale => "sale",
+        Purpose::Void => "void",
+        Purpose::Refund => "refund",
+        Purpose::Exchange => "exchange",
+        Purpose::Payout => "payout",
+    };
+    TillPayment {
+        at: moment_text(entry.at_ms),
+        order_id: id_text(entry.order.0),
+        number: sale.printed_number(entry.order).unwrap_or(0),
+        clerk: entry.tender.clerk.clone(),
+        purpose: purpose.into(),
+        method: entry.tender.method.into(),
+        amount: entry.amount,
+    }
+}
+
+fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
+    if entries.is_empty() {
+        return TillReconciliation::default();
+    }
+    let counters = BTreeSet::from_iter(entries.iter().map(|entry| counter_of(entry.tender.seller)));
+    let is_own = |partner: PartnerId| counters.contains(&counter_of(partner));
+    let these_takings: i64 = entries.iter().map(|entry| entry.amount).sum();
+    let all: i64 = sale
+        .all_till_entries()
+        .filter(|entry| is_own(entry.tender.seller))
+        .map(|entry| entry.amount)
+        .sum();
+    let refunds_owed: i64 = sale
+        .debts()
+        .filter(|debt| debt.partner.is_some_and(is_own))
+        .map(|debt| debt.amount)
+        .sum();
+    // A transfer without an order is a settlement.
+    let postings = sale
+        .books()
+        .postings()
+        .filter(|it| (it.cause, it.order) != (Cause::Transfer, OrderId(0)));
+    let ledger: i64 = postings
+        .flat_map(|posting| posting.legs.iter())
+        .filter(|leg| matches!(leg.account, Account::Partner { partner } if is_own(partner)))
+        .map(|leg| leg.amount)
+        .sum();
+    TillReconciliation {
+        these_takings,
+        other_takings: all - these_takings,
+        refunds_owed,
+        outside_tills: ledger - all + refunds_owed,
+        ledger,
+    }
+}

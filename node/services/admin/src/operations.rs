@@ -1,0 +1,17 @@
+//! Running the cluster: nodes, upgrades, recovery, audit logs and data protection.
+
+pub mod attention;
+pub(crate) mod audit;
+mod clock;
+mod feature_flags;
+mod invitations;
+mod master_key;
+mod nodes;
+mod privacy;
+pub mod problems;
+mod reapply;
+mod reinstate;
+mod retention;
+mod shedding;
+mod standby;
+mod upgrade;

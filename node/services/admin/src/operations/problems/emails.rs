@@ -1,0 +1,242 @@
+//! Emails problems to the platform's operators, straight to the mail server and not through an outbox.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use onsale_api::platform_problems::ProblemEmails;
+use onsale_auth::role::Right;
+use onsale_auth::username;
+use prost::Message as _;
+use proto::cluster::v1::ProblemReport;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+
+use super::schedule::{Occasion, Round, Schedule};
+use super::{Found, Kind, ROUND};
+use crate::Admin;
+use crate::notifications::StaffEmail;
+use crate::team::members::{member, organisers};
+use crate::team::partners::roles_of;
+
+const LOG_TARGET: &str = "onsale::problems";
+
+/// The saved ages of the emails are at most this much out of date.
+const SAVE_EVERY: Duration = Duration::from_secs(600);
+/// Nothing clears the error of an email that is no longer due, so it expires.
+const ERROR_SHOWN: Duration = Duration::from_secs(3_600);
+
+#[derive(Debug, PartialEq, Eq)]
+pub enum Recipients {
+    /// The team members who manage the nodes.
+    Team,
+    Named(Vec<String>),
+    Off,
+}
+
+impl FromStr for Recipients {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Recipients, String> {
+        let address = |typed: &str| match units::email::to_ascii(typed) {
+            Ok(_) => Ok(typed.to_owned()),
+            Err(why) => Err(format!(
+                "\"{typed}\" is not a valid email address, because {why}. List addresses with \
+                 commas between them, or write `off`"
+            )),
+        };
+        Ok(match text.trim() {
+            "" => Recipients::Team,
+            "off" => Recipients::Off,
+            list => Recipients::Named(
+                list.split(',')
+                    .map(str::trim)
+                    .map(address)
+                    .collect::<Result<_, _>>()?,
+            ),
+        })
+    }
+}
+
+impl Admin {
+    pub(super) async fn email_problems(self: Arc<Self>, language: String, file: PathBuf) {
+        let cluster = &self.parts.cluster;
+        // Without the file, as on a full disk, a restart at worst repeats an email or omits a resolution.
+        let bytes = std::fs::read(&file).unwrap_or_default();
+        let mut saved = ProblemReport::decode(bytes.as_slice()).unwrap_or_default();
+        let mut saved_at = Instant::now();
+        let mut schedules =
+            Vec::from_iter(Kind::ALL.iter().map(|kind| Schedule::new(*kind, saved_at)));
+        for schedule in &mut schedules {
+            schedule.adopt(&saved.emails, saved_at);
+        }
+        let count =
+            |report: &ProblemReport| report.emails.iter().map(|it| it.sequence).sum::<u64>();
+        while !*self.parts.leaving.borrow() && !cluster.is_removed() {
+            let mut known = ProblemReport::default();
+            for schedule in &mut schedules {
+                self.email_if_due(schedule, &language).await;
+                known.emails.extend(schedule.last_email(Instant::now()));
+            }
+            cluster.update_problem_report(|report| report.emails.clone_from(&known.emails));
+            if count(&known) != count(&saved) || (known != saved && saved_at.elapsed() > SAVE_EVERY)
+            {
+                let (file, bytes) = (file.clone(), known.encode_to_vec());
+                spawn_blocking(move || std::fs::write(file, bytes));
+                (saved, saved_at) = (known, Instant::now());
+            }
+            sleep(ROUND).await;
+        }
+    }
+
+    async fn email_if_due(&self, schedule: &mut Schedule, language: &str) {
+        let (cluster, kind) = (&self.parts.cluster, schedule.kind);
+        let reports = cluster.problem_reports();
+        let round = Round {
+            now: Instant::now(),
+            rank: reports.range(..cluster.node_id()).count() as u32,
+            is_complete: Kind::NODE_DOWN.find(&reports).nodes.is_empty(),
+        };
+        for report in reports.values() {
+            schedule.adopt(&report.emails, round.now);
+        }
+        let found = kind.find(&reports);
+        if let Some(occasion) = schedule.poll(&found.subjects, &round)
+            && self.email_problem(kind, &found, occasion, language).await
+        {
+            schedule.sent(occasion, found.subjects, round.now);
+        }
+    }
+
+    /// Returns whether anybody was reached. One dead address must not make the others get the email again.
+    async fn email_problem(
+        &self,
+        kind: Kind,
+        found: &Found,
+        occasion: Occasion,
+        language: &str,
+    ) -> bool {
+        let Some(organiser) = self.problem_mail_server() else {
+            return false;
+        };
+        let problem = kind.describe(
+            found,
+            self.parts.courier.stationery().languages.find(language),
+        );
+        let email = StaffEmail {
+            organiser,
+            language: language.into(),
+            occasion: match occasion {
+                Occasion::Began => "problem",
+                Occasion::Reminder => "problem_reminder",
+                Occasion::Resolved => "problem_resolved",
+            },
+            values: vec![
+                ("title", problem.title),
+                ("cause", problem.cause),
+                ("remedy", problem.remedy),
+            ],
+            link: format!("{}/#/cluster", self.console_url("")),
+            ..StaffEmail::default()
+        };
+        let (mut is_sent, mut error) = (false, None);
+        for to in self.problem_recipients() {
+            match self
+                .send_staff_email(StaffEmail {
+                    to,
+                    ..email.clone()
+                })
+                .await
+            {
+                Ok(()) => is_sent = true,
+                Err(failure) => {
+                    tracing::warn!(target: LOG_TARGET, kind = kind.name, why = failure.detail, "cannot email a problem to an operator");
+                    error = Some((failure.detail, Instant::now()));
+                }
+            }
+        }
+        *self
+            .problems
+            .email_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = error;
+        is_sent
+    }
+
+    /// Returns the organiser whose server to use: the platform's, or else that of the only organiser.
+    fn problem_mail_server(&self) -> Option<String> {
+        if self.sends_email("") {
+            return Some(String::new());
+        }
+        let map = self.map();
+        let all = organisers(&map);
+        let only = all
+            .first()
+            .filter(|it| all.len() == 1 && self.sends_email(it))?;
+        Some((*only).to_owned())
+    }
+
+    fn problem_recipients(&self) -> BTreeSet<String> {
+        match self.problems.recipients.get() {
+            Some(Recipients::Team) => {
+                let map = self.map();
+                let operators = map.keys.values().filter(|key| {
+                    member(key)
+                        .is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
+                        && roles_of(key).may(Right::ManageNodes)
+                        && self.parts.door.certified(&key.key_id).is_ok()
+                });
+                operators
+                    .map(|key| username::bare(&key.key_id).to_owned())
+                    .filter(|name| units::email::to_ascii(name).is_ok())
+                    .collect()
+            }
+            Some(Recipients::Named(addresses)) => addresses.iter().cloned().collect(),
+            Some(Recipients::Off) | None => BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn problem_emails(&self) -> ProblemEmails {
+        let recipients = Vec::from_iter(self.problem_recipients());
+        let error = self
+            .problems
+            .email_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone();
+        let error = error
+            .filter(|(_, at)| at.elapsed() < ERROR_SHOWN)
+            .map(|(why, _)| why);
+        let state = if self.problems.recipients.get() == Some(&Recipients::Off) {
+            "off"
+        } else if recipients.is_empty() {
+            "no_recipient"
+        } else if self.problem_mail_server().is_none() {
+            "no_server"
+        } else if error.is_some() {
+            "failing"
+        } else {
+            "on"
+        };
+        ProblemEmails {
+            state: state.into(),
+            recipients,
+            error,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recipients_are_addresses_or_off() {
+        let named = Recipients::Named(vec!["a@example.org".into(), "b@example.org".into()]);
+        assert_eq!(" a@example.org, b@example.org".parse(), Ok(named));
+        assert_eq!("off".parse(), Ok(Recipients::Off));
+        assert!("a@example.org b@example.org".parse::<Recipients>().is_err());
+    }
+}

@@ -1,0 +1,408 @@
+//! Invites and changes team members. A member is a key of the cluster map that has a username instead of a secret.
+
+use std::collections::BTreeSet;
+
+use cluster::map::{ApiKey, Map};
+use domain::Feature;
+use domain::ids::IdempotencyKey;
+use domain::rejection::Rejection;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::team::{self, EditMember, InviteMember, MemberLink, RenewLink, Team, TeamMember};
+use onsale_api::text::moment_text;
+use onsale_auth::pass::PassKeys as _;
+use onsale_auth::role::{Role, Roles};
+use onsale_auth::secret::random;
+use onsale_auth::{password, password_link, username};
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{Access, PutKey, ReplaceKey};
+
+use crate::Admin;
+use crate::notifications::StaffEmail;
+use crate::team::partners::roles_of;
+use crate::team::usernames::{self, organiser_of};
+
+const INVITATION_MS: u64 = 7 * 24 * 3_600_000;
+const RESET_MS: u64 = 3_600_000;
+/// The map is copied for each change, so one organiser must not make it large.
+const MEMBERS_MAX: usize = 1_000;
+const NAME_BYTES_MAX: usize = 255;
+
+/// Returns a member's settings, or `None` for an API key.
+pub(crate) fn member(key: &ApiKey) -> Option<&Access> {
+    key.access
+        .as_ref()
+        .filter(|access| !access.password_hash.is_empty() && roles_of(key) != Role::Partner)
+}
+
+/// Returns the organiser whose mail server and identity provider serve a member. Both give access to the account, so
+/// a member whom an organiser could not have invited uses those of the platform.
+pub(crate) fn served_by(key: &ApiKey) -> &str {
+    if key.partner == 0 && Roles::from(Role::Organiser).may_manage(roles_of(key)) {
+        organiser_of(key)
+    } else {
+        ""
+    }
+}
+
+/// Returns the names of all organisers.
+pub(crate) fn organisers(map: &Map) -> BTreeSet<&str> {
+    let of_events = map.sales.values().map(|sale| sale.organiser.as_str());
+    let names = of_events
+        .chain(map.keys.values().map(organiser_of))
+        .chain(map.profiles.keys().map(String::as_str));
+    names.filter(|name| !name.is_empty()).collect()
+}
+
+pub(crate) fn salt() -> Result<[u8; 16], Problem> {
+    random().map_err(|error| Problem::new(Reason::Internal, error.to_string()))
+}
+
+pub(crate) fn console_url(typed: &str) -> Result<&str, Problem> {
+    team::console_url(typed).map_err(|why| Problem::bad_request(format!("console_url: {why}")))
+}
+
+impl Admin {
+    pub fn list_team(&self, by: &Operator) -> Team {
+        let map = self.parts.cluster.map();
+        let members = map
+            .keys
+            .values()
+            .filter(|key| member(key).is_some() && by.knows(organiser_of(key)));
+        let roles = Role::ALL
+            .into_iter()
+            .filter(|role| *role != Role::Partner && by.role.may_manage((*role).into()));
+        Team {
+            members: members.map(|key| self.member_view(key, Some(by))).collect(),
+            grantable_roles: roles.map(Role::name).collect(),
+            organisers: organisers(&map)
+                .into_iter()
+                .filter(|name| by.knows(name))
+                .map(String::from)
+                .collect(),
+        }
+    }
+
+    pub async fn invite(
+        &self,
+        by: &Operator,
+        call: IdempotencyKey,
+        request: InviteMember,
+    ) -> Answer<MemberLink> {
+        self.require_feature(Feature::Team)?;
+        let named = request.organiser.map(|name| name.trim().to_owned());
+        let organiser = crate::organiser(named, by)?.unwrap_or_default();
+        let name = team::username(&request.email)?;
+        let mut access = Access {
+            organiser: organiser.clone(),
+            password_hash: password::unset(salt()?),
+            console_url: console_url(&request.console_url)?.into(),
+            invited_until_ms: self.now_ms() + INVITATION_MS,
+            ..Access::default()
+        };
+        let settings = EditMember {
+            name: request.name,
+            roles: request.roles,
+            until: request.until,
+        };
+        self.grant(by, &settings, &mut access)?;
+        self.must_have_signing_key().await?;
+        let key_id = if let Some(earlier) = self.key_added_with(by, call).await? {
+            earlier
+        } else {
+            let map = self.parts.cluster.map();
+            let key_id = usernames::new_id(&map, &name, &organiser).map_err(|problem| {
+                problem.because(format!(
+                    "the address {name} is already in the team. Edit that member instead"
+                ))
+            })?;
+            if map
+                .keys
+                .values()
+                .filter(|key| member(key).is_some() && organiser_of(key) == organiser)
+                .count()
+                >= MEMBERS_MAX
+            {
+                return Err(Problem::bad_request(
+                    "a team has at most 1,000 members. Remove some first",
+                )
+                .into());
+            }
+            let put = PutKey {
+                key_id: key_id.clone(),
+                access: Some(access),
+                ..PutKey::default()
+            };
+            self.change_for_organiser(&organiser, Change::PutKey(put))
+                .await?;
+            key_id
+        };
+        let key = self.managed(by, &key_id)?;
+        if username::bare(&key_id) != name
+            || member(&key).is_some_and(|access| access.invited_until_ms == 0)
+        {
+            return Err(Problem::rejected(Rejection::KeyReused).into());
+        }
+        Ok(self.send_link(&key, Some(by), &request.language).await?)
+    }
+
+    pub async fn edit_member(
+        &self,
+        by: &Operator,
+        key_id: &str,
+        request: EditMember,
+    ) -> Answer<TeamMember> {
+        let before = self.managed(by, key_id)?;
+        let mut after = before.clone();
+        let access = after.access.get_or_insert_default();
+        let until_ms = access.until_ms;
+        let roles = self.grant(by, &request, access)?;
+        if before.key_id == by.key_id && (!roles.may_manage(by.role) || access.until_ms != until_ms)
+        {
+            let why = "you cannot end your own access or your permission to manage the team. Ask a colleague";
+            return Err(Problem::new(Reason::Forbidden, why).into());
+        }
+        if !roles.has(Role::BoxOffice) {
+            access.all_orders = None;
+            after.partner = 0;
+        }
+        if !served_by(&before).is_empty() && served_by(&after).is_empty() {
+            // The organiser may know the password or a link, so the member has to join again.
+            let access = after.access.get_or_insert_default();
+            access.password_hash = password::unset(salt()?);
+            access.invited_until_ms = self.now_ms() + INVITATION_MS;
+            access.console_url.clear();
+        }
+        self.replace_key(&before, &after).await?;
+        Ok(self.member_view(&after, Some(by)))
+    }
+
+    /// Sends another invitation, or a reset link to a member who has joined. Earlier links stop working.
+    pub async fn renew_link(
+        &self,
+        by: &Operator,
+        key_id: &str,
+        request: RenewLink,
+    ) -> Answer<MemberLink> {
+        let before = self.managed(by, key_id)?;
+        if self.member_view(&before, None).status == "expired" {
+            return Err(
+                Problem::bad_request("this member's access has ended. Extend it first").into(),
+            );
+        }
+        let mut after = ApiKey {
+            salt: salt()?.into(),
+            ..before.clone()
+        };
+        let access = after.access.get_or_insert_default();
+        if !request.console_url.is_empty() {
+            access.console_url = console_url(&request.console_url)?.into();
+        }
+        if access.invited_until_ms != 0 {
+            access.invited_until_ms = self.now_ms() + INVITATION_MS;
+        }
+        self.must_have_signing_key().await?;
+        self.replace_key(&before, &after).await?;
+        Ok(self.send_link(&after, Some(by), &request.language).await?)
+    }
+
+    /// Checks that the caller may give these settings, and writes them to `access`.
+    fn grant(
+        &self,
+        by: &Operator,
+        settings: &EditMember,
+        access: &mut Access,
+    ) -> Result<Roles, Problem> {
+        let roles = team::roles(&settings.roles, &access.organiser)?;
+        if !by.role.may_manage(roles) {
+            return Err(Problem::new(
+                Reason::Forbidden,
+                "only an operator can give the roles operator, auditor and sre",
+            ));
+        }
+        requests::text("name", &settings.name, false)?;
+        if settings.name.len() > NAME_BYTES_MAX {
+            return Err(Problem::bad_request("name: must have at most 255 bytes"));
+        }
+        let until_ms = settings
+            .until
+            .as_deref()
+            .map(|text| requests::instant("until", text))
+            .transpose()?;
+        if until_ms.is_some_and(|until_ms| {
+            until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
+        }) {
+            return Err(Problem::bad_request(
+                "the end of access must be in the future",
+            ));
+        }
+        access.until_ms = until_ms.unwrap_or(0);
+        self.must_not_outlive(by, access.until_ms)?;
+        access.holder = settings.name.trim().into();
+        roles.write(access);
+        Ok(roles)
+    }
+
+    /// A password link gives access to the account, so the caller must be able to create its equal.
+    fn may_edit(&self, by: &Operator, key: &ApiKey) -> bool {
+        by.role.may_manage(roles_of(key))
+            && (key.partner == 0 || by.role.may_appoint(Role::BoxOffice))
+            && member(key).is_some_and(|access| self.must_not_outlive(by, access.until_ms).is_ok())
+    }
+
+    /// Temporary staff must not lock out the members who stay.
+    pub(crate) fn may_remove(&self, by: &Operator, key: &ApiKey) -> bool {
+        by.role.may_manage(roles_of(key))
+            && (by.organiser.is_none()
+                || member(key)
+                    .is_none_or(|access| self.must_not_outlive(by, access.until_ms).is_ok()))
+    }
+
+    fn managed(&self, by: &Operator, key_id: &str) -> Result<ApiKey, Problem> {
+        let map = self.parts.cluster.map();
+        let key = match &by.organiser {
+            Some(own) => usernames::find(&map, key_id, own),
+            None => map.keys.get(key_id),
+        };
+        let key = key
+            .filter(|key| member(key).is_some())
+            .ok_or_else(|| Problem::new(Reason::UnknownKey, "there is no such team member"))?;
+        if !self.may_edit(by, key) {
+            return Err(Problem::new(
+                Reason::Forbidden,
+                "this member has more or longer access than you can give. Ask an operator",
+            ));
+        }
+        Ok(key.clone())
+    }
+
+    /// Stores a changed member, unless somebody else has changed it first.
+    pub(crate) async fn replace_key(&self, before: &ApiKey, after: &ApiKey) -> Answer<()> {
+        let replace = ReplaceKey {
+            before: Some(before.put().into()),
+            after: Some(after.put().into()),
+        };
+        match self
+            .change_for_organiser(organiser_of(before), Change::ReplaceKey(replace))
+            .await
+        {
+            Err(Refusal::Problem(problem)) if problem.is(Reason::AlreadyExists) => {
+                Err(Problem::new(
+                    Reason::Conflict,
+                    "the account was changed at the same time. Try again",
+                )
+                .into())
+            }
+            outcome => outcome,
+        }
+    }
+
+    /// Creates a member's link, and emails it if possible. Without a caller, the member has asked for it.
+    pub(crate) async fn send_link(
+        &self,
+        key: &ApiKey,
+        by: Option<&Operator>,
+        language: &str,
+    ) -> Result<MemberLink, Problem> {
+        let access = key.access.clone().unwrap_or_default();
+        let (word, occasion, expires_ms) = if access.invited_until_ms == 0 {
+            ("reset", "password_reset", self.now_ms() + RESET_MS)
+        } else {
+            ("invite", "invitation", access.invited_until_ms)
+        };
+        let signing = self.parts.place.pass_keys().pop();
+        let signing = signing.ok_or_else(|| {
+            Problem::new(
+                Reason::NotReady,
+                "the signing key is not available yet. Try again shortly",
+            )
+        })?;
+        let token = password_link::sign(&signing, key, expires_ms);
+        let link = format!("{}/#{word}={token}", self.console_url(&access.console_url));
+        let (member, server) = (self.member_view(key, by), served_by(key));
+        let sent = if !self.sends_email(server) || team::username(&member.username).is_err() {
+            None
+        } else if by.is_some_and(|by| self.link_emails.check(by.tenant().into(), 1).is_err()) {
+            Some(Err("a team can send 200 links an hour".to_owned()))
+        } else {
+            let team = if access.organiser.is_empty() {
+                "Onsale"
+            } else {
+                &access.organiser
+            };
+            let email = StaffEmail {
+                organiser: server.into(),
+                to: member.username.clone(),
+                name: member.name.clone(),
+                language: language.into(),
+                occasion,
+                values: vec![("team", team.into())],
+                link: link.clone(),
+                is_privileged: server.is_empty(),
+            };
+            Some(
+                self.send_staff_email(email)
+                    .await
+                    .map_err(|problem| problem.detail),
+            )
+        };
+        Ok(MemberLink {
+            member,
+            link,
+            expires_at: moment_text(expires_ms),
+            emailed: sent == Some(Ok(())),
+            email_error: sent.and_then(Result::err),
+        })
+    }
+
+    /// Returns `http.public_url`, or else `known`, or else this node's address. A request's `Host` is never used.
+    pub fn console_url(&self, known: &str) -> String {
+        let urls = [self.parts.settings.console_url.as_str(), known];
+        if let Some(url) = urls.into_iter().find(|url| !url.is_empty()) {
+            return url.into();
+        }
+        let (map, scheme) = (
+            self.parts.cluster.map(),
+            if self.speaks_tls() { "https" } else { "http" },
+        );
+        let node = map.nodes.get(&self.parts.cluster.node_id());
+        format!("{scheme}://{}", node.map_or("", |node| &node.http_address))
+    }
+
+    pub(crate) fn member_view(&self, key: &ApiKey, by: Option<&Operator>) -> TeamMember {
+        let (access, past) = (key.access.clone().unwrap_or_default(), 1..=self.now_ms());
+        let viewer = by.map_or(Some(organiser_of(key)), |by| by.organiser.as_deref());
+        TeamMember {
+            key_id: username::shown(&key.key_id, viewer).into(),
+            username: username::bare(&key.key_id).into(),
+            roles: roles_of(key).iter().map(Role::name).collect(),
+            status: match access.invited_until_ms {
+                _ if past.contains(&access.until_ms) => "expired",
+                0 => "active",
+                until_ms if past.contains(&until_ms) => "invitation_expired",
+                _ => "invited",
+            },
+            until: (access.until_ms != 0).then(|| moment_text(access.until_ms)),
+            can_edit: by.is_some_and(|by| self.may_edit(by, key)),
+            can_remove: by.is_some_and(|by| self.may_remove(by, key)),
+            name: access.holder,
+            organiser: access.organiser,
+        }
+    }
+
+    /// Returns the caller's name for display, and whether the caller has a password.
+    pub fn account(&self, by: &Operator) -> (String, bool) {
+        let map = self.parts.cluster.map();
+        let access = map.keys.get(&by.key_id).and_then(|key| key.access.as_ref());
+        let name = match access {
+            Some(access) if !access.holder.is_empty() => access.holder.as_str(),
+            Some(_) => username::bare(&by.key_id),
+            None => username::name_and_subject(&by.key_id)[0],
+        };
+        (
+            name.into(),
+            access.is_some_and(|access| password::is_set(&access.password_hash)),
+        )
+    }
+}

@@ -1,0 +1,42 @@
+//! Reads and replaces an organiser's profile.
+
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::profile::Profile;
+use proto::log::v1::map_change::Change;
+use tickets::pdf::Logo;
+
+use crate::{Admin, organiser};
+
+impl Admin {
+    pub fn read_profile(&self, named: Option<String>, by: &Operator) -> Answer<Profile> {
+        let (organiser, map) = (
+            organiser(named, by)?.unwrap_or_default(),
+            self.parts.cluster.map(),
+        );
+        Ok(map.profile(&organiser).cloned().unwrap_or_default().into())
+    }
+
+    pub async fn put_profile(
+        &self,
+        named: Option<String>,
+        profile: Profile,
+        by: &Operator,
+    ) -> Answer<Profile> {
+        let put = profile.into_stored(organiser(named, by)?.unwrap_or_default())?;
+        if !put.logo_id.is_empty() {
+            let logo = self.read_upload(&put.logo_id, by).ok();
+            let logo = logo.filter(|logo| logo.organiser == put.organiser).ok_or_else(|| {
+                let why = "logo_id: this organiser has no such upload. Upload the picture for it first";
+                Problem::new(Reason::UnknownUpload, why)
+            })?;
+            let decoded = self
+                .parse_for(&put.organiser, move || Logo::decode(&logo.content))
+                .await?;
+            decoded.map_err(|error| Problem::bad_request(format!("logo_id: {error}")))?;
+        }
+        self.change_for_organiser(&put.organiser, Change::PutProfile(put.clone()))
+            .await?;
+        Ok(put.into())
+    }
+}
