@@ -18,7 +18,6 @@ mod faults;
 mod features;
 mod fleet;
 mod maintenance;
-mod mocks;
 mod network;
 mod purchase;
 mod script;

@@ -15,7 +15,6 @@ mod checklist;
 mod controls;
 mod counter;
 mod counter_refunds;
-mod forms;
 mod halls;
 mod hop;
 mod imports;
@@ -50,7 +49,7 @@ use std::sync::LazyLock;
 use onsale::config::Config;
 use tools::local::Local;
 
-use crate::nodes::start;
+use crate::support::nodes::start;
 
 /// A hall of seats with rows, in the format of seats.pretix.eu.
 const HALL: &str = include_str!("plans/hall.json");

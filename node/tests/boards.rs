@@ -3,13 +3,15 @@
 use std::path::Path;
 use std::process::Command;
 
+use crate::support::program::ONSALE;
+
 #[test]
 #[ignore = "prometheus: needs Python and Prometheus"]
 fn every_expression_is_executed_beside_a_sale() {
     let output = Path::new(env!("CARGO_TARGET_TMPDIR")).join("grafana");
     std::fs::create_dir_all(&output).expect("the directory is created");
     let status = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("../grafana/check"))
-        .args(["--complete", "--onsale", env!("CARGO_BIN_EXE_onsale")])
+        .args(["--complete", "--onsale", ONSALE])
         .arg("--json")
         .arg(output.join("check.json"))
         .arg("--draw")

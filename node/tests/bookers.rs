@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale::config::Config;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
 use proto::channel::v1::{GetSeatsRequest, RejectionReason, SeatState, WatchSeatsRequest};
@@ -16,10 +16,12 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tools::load::connect::{self, Bearer, MachineClock, Tcp};
+use tools::load::connect::{self, Bearer, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Run, venue};
-use tools::local::api::NewEvent;
+
+use crate::support::nodes::new_event;
+use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};
 
 const BOOKERS: u64 = 160;
 const SEATS: u64 = 8_000;
@@ -39,24 +41,14 @@ struct Refusal {
 #[test]
 fn everybody_gets_a_seat_while_there_is_one() {
     eprintln!("seed {SEED}; repeat with: cargo test --workspace bookers::");
-    let local = crate::nodes::start(3, Config::default());
+    let local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
     let partner = api.partner("Bookers").expect("a partner is made");
     let plan = venue::plan("Eight thousand", 8, 1000);
     let event = api
-        .open_event(&NewEvent {
-            name: "Bookers",
-            venue: "Eight thousand",
-            test_mode: false,
-            hold_ttl_s: 1800,
-            plan: &plan,
-            dedupe: false,
-        })
+        .open_event(&new_event("Bookers", "Eight thousand", 1800, &plan))
         .expect("an event is opened");
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime");
+    let runtime = new_runtime();
     let sale = sell(local.partner_addresses(), &partner.key, event.event_id);
     runtime.block_on(async {
         tokio::time::timeout(Duration::from_secs(120), sale)
@@ -67,7 +59,6 @@ fn everybody_gets_a_seat_while_there_is_one() {
 
 async fn sell(nodes: Vec<String>, key: &str, event: u64) {
     let net: Arc<dyn Net> = Arc::new(Tcp);
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let key = Bearer::new(key).expect("a key is text");
     let client = Client::unary(&net, &nodes, key.clone()).expect("addresses are valid");
     let mut seats = seats_client(&net, &nodes[0], &key).await;
@@ -86,7 +77,7 @@ async fn sell(nodes: Vec<String>, key: &str, event: u64) {
         let booker = Booker {
             event,
             client: client.clone(),
-            keys: Keys::new(SEED << 16 | number, &wall),
+            keys: new_keys(SEED << 16 | number),
             rng: StdRng::seed_from_u64(SEED << 32 | number),
             sold_out: is_sold_out.clone(),
         };
@@ -169,13 +160,7 @@ impl Booker {
             split: true,
             sections: Vec::new(),
         };
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![line],
-        };
+        let place = hold_call(hold, 0, vec![line]);
         if let Answer::Rejected { revision, why } = self.call(hold, place).await {
             told.refusals.push(Refusal {
                 asked: quantity.into(),
@@ -184,12 +169,7 @@ impl Booker {
             });
             return false;
         }
-        let payment = "bookers".to_owned();
-        let confirm = Call::ConfirmHold {
-            hold,
-            order,
-            payment,
-        };
+        let confirm = confirm_call(hold, order, "bookers".to_owned());
         match self.call(order, confirm).await {
             Answer::Done { seats, .. } => told.seats.extend(seats),
             Answer::Rejected { why, .. } => panic!("a confirmation was refused: {why:?}"),

@@ -9,7 +9,6 @@ mod edge;
 mod manual;
 mod membership;
 mod money_walk;
-mod nodes;
 mod otlp;
 mod partner;
 mod plan_real;
@@ -19,4 +18,4 @@ mod queue;
 // Public, because parts of it are used only by `record.rs`.
 pub mod released;
 mod rust_paths;
-mod smtp;
+mod support;

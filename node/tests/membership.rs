@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use cluster::components::{Incoming, Io, Net, WallClock};
+use cluster::components::{Incoming, Io, Net, WallClock as _};
 use cluster::types::ROOT_GROUP;
 use onsale::config::Config;
 use proto::channel::v1::GetSeatsRequest;
@@ -17,10 +17,13 @@ use tls::making::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
 use tokio::task::JoinSet;
 use tonic::Code;
 use tools::load::connect::{self, Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, venue};
-use tools::local::api::{Api, NewEvent};
+use tools::load::{Answer, Client, Line, venue};
+use tools::local::api::Api;
 use tools::local::{Local, certificates};
+
+use crate::support::nodes::new_event;
+use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};
+use crate::support::program::{ONSALE, stdout_of};
 
 const BUYERS: u64 = 8;
 const CALL_LIMIT: Duration = Duration::from_secs(60);
@@ -120,7 +123,7 @@ fn a_cluster_changes_over_to_tls_while_it_sells() {
     assert_eq!(sold_seats(&sealed, node, &partner.key, event), sold);
     a_certificate_stands_for_its_key(&local, folder.path(), &partner.key, event);
     // HTTP/2 connects before it has heard a word.
-    let plain = runtime().block_on(async {
+    let plain = new_runtime().block_on(async {
         let channel = connect::connect(&(Arc::new(Tcp) as _), node).await?;
         let key = Bearer::new(&partner.key)?;
         let seats = SeatsServiceClient::with_interceptor(channel, key)
@@ -144,7 +147,7 @@ fn a_certificate_stands_for_its_key(local: &Local, folder: &Path, key: &str, eve
     let authority = folder.join(tls::folder::NODES);
     let net = tls::Client::new(Arc::new(Tcp), &authority, Some((&certificate, &own_key)));
     let net: Arc<dyn Net> = Arc::new(net.expect("can be used"));
-    let known = runtime().block_on(async {
+    let known = new_runtime().block_on(async {
         let channel = connect::connect(&net, &local.nodes()[1].partner_address)
             .await
             .expect("connects");
@@ -158,18 +161,13 @@ fn a_certificate_stands_for_its_key(local: &Local, folder: &Path, key: &str, eve
 
     let url = format!("https://{}", local.nodes()[2].http_address);
     let ctl = |words: &[&str]| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_onsale"));
+        let mut command = std::process::Command::new(ONSALE);
         command
             .args(["ctl", "--json", "--url", &url])
             .arg("--authority")
             .arg(&authority);
-        let done = command.args(words).output().expect("starts");
-        assert!(
-            done.status.success(),
-            "{}",
-            String::from_utf8_lossy(&done.stderr)
-        );
-        serde_json::from_slice::<serde_json::Value>(&done.stdout).expect("is JSON")
+        let output = stdout_of(command.args(words)).unwrap();
+        serde_json::from_str::<serde_json::Value>(&output).expect("is JSON")
     };
     let made = ctl(&["--key", local.operator_key(), "keys", "add", "--operator"]);
     let shown = authorities
@@ -201,19 +199,12 @@ impl Net for Either {
 }
 
 fn three_nodes() -> Local {
-    crate::nodes::start(3, Config::default())
+    crate::support::nodes::start(3, Config::default())
 }
 
 fn open_event(api: &Api) -> u64 {
     let plan = venue::plan("Large", 50, 2000);
-    let event = api.open_event(&NewEvent {
-        name: "Membership",
-        venue: "Large",
-        test_mode: false,
-        hold_ttl_s: 1800,
-        plan: &plan,
-        dedupe: false,
-    });
+    let event = api.open_event(&new_event("Membership", "Large", 1800, &plan));
     event.expect("an event is opened").event_id
 }
 
@@ -232,7 +223,7 @@ impl Crowd {
         let thread = {
             let (sold, stop) = (Arc::clone(&sold), Arc::clone(&stop));
             std::thread::spawn(move || {
-                runtime().block_on(async {
+                new_runtime().block_on(async {
                     let client = Client::session(net, nodes, key);
                     let mut buyers = JoinSet::new();
                     for number in 0..BUYERS {
@@ -264,23 +255,12 @@ impl Crowd {
 
 /// One seat after the other; every call ends with a certain answer.
 async fn buy(client: Client, event: u64, number: u64, sold: Sold, stop: Arc<AtomicBool>) {
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let mut keys = Keys::new(number, &wall);
+    let mut keys = new_keys(number);
     while !stop.load(Ordering::Relaxed) {
         keys.tick(tokio::time::Instant::now());
         let (hold, order) = (keys.make(), keys.make());
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![Line::best(1)],
-        };
-        let confirm = Call::ConfirmHold {
-            hold,
-            order,
-            payment: "crowd".to_owned(),
-        };
+        let place = hold_call(hold, 0, vec![Line::best(1)]);
+        let confirm = confirm_call(hold, order, "crowd".to_owned());
         for (key, call) in [(hold, place), (order, confirm)] {
             let answer = client.call(event, key, call, CALL_LIMIT).await;
             let Answer::Done { seats, .. } = answer.expect("an answer") else {
@@ -300,7 +280,7 @@ async fn buy(client: Client, event: u64, number: u64, sold: Sold, stop: Arc<Atom
 
 fn sold_seats(net: &Arc<dyn Net>, node: &str, key: &str, event: u64) -> BTreeSet<(u16, u32)> {
     let key = Bearer::new(key).expect("a key is text");
-    let answer = runtime().block_on(async {
+    let answer = new_runtime().block_on(async {
         let channel = connect::connect(net, node).await.expect("a connection");
         let request = GetSeatsRequest {
             event_id: event,
@@ -321,13 +301,6 @@ fn sold_seats(net: &Arc<dyn Net>, node: &str, key: &str, event: u64) -> BTreeSet
         }
     }
     seats
-}
-
-fn runtime() -> tokio::runtime::Runtime {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime")
 }
 
 fn wait(what: &str, mut done: impl FnMut() -> bool) {

@@ -3,11 +3,10 @@
 //! The walk keeps its own books of what each buyer paid and got back, and compares them with the orders, reports,
 //! ledger, settlement and provider. It ends by cancelling its events and refunding whatever was kept.
 
-#[macro_use]
-mod site;
 mod audit;
 mod changes;
 mod purchases;
+mod site;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -21,6 +21,9 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
+use tools::local::process::Process;
+
+use crate::support::program::ONSALE;
 
 const PARENT: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
@@ -219,13 +222,8 @@ async fn a_node_that_leaves_tells_what_it_traced_last() {
     );
     let file = folder.path().join("node.toml");
     std::fs::write(&file, config).expect("is written");
-    let mut node = std::process::Command::new(env!("CARGO_BIN_EXE_onsale"))
-        .args(["serve", "--config"])
-        .arg(&file)
-        .stderr(std::process::Stdio::null())
-        .stdout(std::process::Stdio::null())
-        .spawn()
-        .expect("starts");
+    let log = folder.path().join("node.log");
+    let node = Process::start(ONSALE.as_ref(), &file, &log).expect("starts");
     let asked = tokio::task::spawn_blocking(move || {
         let until = std::time::Instant::now() + Duration::from_secs(30);
         loop {
@@ -241,11 +239,9 @@ async fn a_node_that_leaves_tells_what_it_traced_last() {
         }
     });
     let asked = asked.await.expect("asks");
-    // SAFETY: a signal to a process of this test.
-    unsafe { libc::kill(node.id() as i32, libc::SIGTERM) };
-    let left = tokio::task::spawn_blocking(move || node.wait());
+    let left = tokio::task::spawn_blocking(move || node.terminate(Duration::from_secs(120)));
     let left = left.await.expect("waits").expect("ends");
-    assert!(asked && left.success());
+    assert!(asked && left.is_some_and(|status| status.success()));
     let request = requests.recv().await.expect("was told");
     let span = &request.resource_spans[0].scope_spans[0].spans[0];
     assert_eq!(span.parent_span_id, 0x00f067aa0ba902b7_u64.to_be_bytes());

@@ -14,7 +14,7 @@ mod tokens;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale::config::Config;
 use onsale_api::requests::{ArmQueue, QueueLane};
 use onsale_audit::waiting_room::Evidence;
@@ -24,11 +24,14 @@ use proto::channel::v1::session_service_client::SessionServiceClient;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tools::load::call::Id;
-use tools::load::connect::{self, Bearer, MachineClock, Tcp};
+use tools::load::connect::{self, Bearer, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Visitors, venue};
 use tools::local::Local;
-use tools::local::api::{Api, NewEvent, moment_in};
+use tools::local::api::{Api, moment_in};
+
+use crate::support::nodes::new_event;
+use crate::support::partner::new_keys;
 
 const LIMIT: Duration = Duration::from_secs(60);
 const CROWD: usize = 3_000;
@@ -92,28 +95,20 @@ type Held = Result<(), RejectionReason>;
 
 #[test]
 fn a_room_on_three_nodes() {
-    let mut local = crate::nodes::start(3, Config::default());
+    let mut local = crate::support::nodes::start(3, Config::default());
     let api = local.api();
     let crowd_key = api.partner("Crowd").expect("a partner is made").key;
     let club_made = api.partner("Club").expect("a partner is made");
     let plan = venue::plan("Hall", 10, 500);
     let event = api
-        .create_event(&NewEvent {
-            name: "Night",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 1800,
-            plan: &plan,
-            dedupe: false,
-        })
+        .create_event(&new_event("Night", "Hall", 1800, &plan))
         .expect("an event is created")
         .event_id;
     api.arm_queue(event, &queue()).expect("the room is armed");
 
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let by_flood = runtime.block_on(async {
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-        let mut keys = Keys::new(7, &wall);
+        let mut keys = new_keys(7);
         let crowd = Partner::new(&local, &crowd_key, &mut keys, CROWD);
         let club = Partner::new(&local, &club_made.key, &mut keys, MEMBERS);
         crowd::gather(&mut local, &api, event, &crowd, &club).await;
@@ -124,7 +119,7 @@ fn a_room_on_three_nodes() {
         let without = crowd.hold(event, keys.make(), crowd.ids[0], "", 1).await;
         assert_eq!(without, Err(RejectionReason::NotOnSale));
 
-        crate::nodes::close_lobby(&api, event);
+        crate::support::nodes::close_lobby(&api, event);
         let before = crowd::shuffled(event, &crowd).await;
         let leader = leader(&local, &api, event);
         local.kill(leader);
@@ -168,7 +163,7 @@ fn queue() -> ArmQueue {
     ArmQueue {
         high_demand: false,
         lobby_at: moment_in(Duration::ZERO),
-        opens_at: moment_in(crate::nodes::FAR_AHEAD),
+        opens_at: moment_in(crate::support::nodes::FAR_AHEAD),
         beacon: false,
         pass_life_s: 600,
         pass_tickets: PASS_TICKETS,

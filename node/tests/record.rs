@@ -3,8 +3,8 @@
 // Without a test harness, the helpers of the tests in here are unused.
 #[allow(dead_code, unused_imports)]
 pub mod released;
-#[allow(dead_code)]
-mod smtp;
+#[allow(dead_code, unused_imports, unused_macros)]
+mod support;
 
 mod record {
     pub mod crash;
@@ -21,7 +21,6 @@ use clap::CommandFactory as _;
 use onsale::config::Config;
 use serde::Serialize;
 use serde_json::Value;
-use tools::local::{Local, Profile, Settings};
 
 use record::{crash, data};
 use released::ask::Caller;
@@ -75,14 +74,7 @@ fn program() -> PathBuf {
 }
 
 fn record_interfaces() {
-    let local = Local::start(Settings {
-        executable: program(),
-        nodes: 1,
-        profile: Profile::Default,
-        data: None,
-        base: Config::default(),
-    });
-    let local = local.expect("a node starts");
+    let local = support::nodes::start_program(&program(), 1, Config::default());
     let document =
         Caller::new(&local.nodes()[0].http_address).ask("", "GET", "/v1/openapi.json", &[]);
     write(
@@ -100,7 +92,7 @@ fn record_interfaces() {
             let (_, usage) = help.split_once("Usage: ").expect("is help");
             usage.split_once(' ').expect("has words").1.to_owned()
         };
-        assert_eq!(help(&program()), help(Path::new(released::ONSALE)));
+        assert_eq!(help(&program()), help(Path::new(support::program::ONSALE)));
     }
     write_lines("commands.jsonl", &commands);
     configs::start_all(RELEASE, &program());

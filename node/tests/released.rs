@@ -19,5 +19,3 @@ pub mod shape;
 pub mod shop;
 pub mod step;
 pub mod unfinished;
-
-pub const ONSALE: &str = env!("CARGO_BIN_EXE_onsale");

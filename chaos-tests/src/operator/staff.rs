@@ -5,12 +5,13 @@
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
+use mocks::http::Request;
+use mocks::{Server, accounts, listen, smtp};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use serde_json::json;
 
 use super::features::Features;
-use super::mocks::{self, Mock};
 use super::network::Network;
 use super::script::{Player, matches, steps};
 use super::shop::Shop;
@@ -25,7 +26,7 @@ pub struct Staff {
     /// The changes that this seed has yet to make.
     changes: Vec<String>,
     features: Arc<Features>,
-    _mocks: [Mock; 2],
+    _mocks: [Server; 2],
 }
 
 impl Staff {
@@ -35,7 +36,11 @@ impl Staff {
         shop: &Arc<Shop>,
         rng: &mut StdRng,
     ) -> Result<Staff> {
-        let (http, smtp) = (Mock::start(mocks::http)?, Mock::start(mocks::smtp)?);
+        // Both mocks check their secrets, which shows that the nodes can still decrypt them.
+        let http = Server::start(listen(), |stream| {
+            accounts::answer(&Request::read(stream)?, stream, "sk_test_secret")
+        });
+        let smtp = Server::start(listen(), |stream| smtp::run_session(stream, drop));
         let mut player = Player::new(features, network, shop);
         player.variables.extend([
             ("mock".into(), format!("http://{}", http.address)),

@@ -1,14 +1,15 @@
 //! One node's process: started in its namespace and its control groups, signalled, waited for. It
 //! ends with the thread that started it.
 
-use std::fs::File;
 use std::io;
 use std::os::fd::{AsRawFd as _, RawFd};
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::path::Path;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use tools::local::process::child_command;
 
 use super::leftovers::{self, Ledger, Leftover};
 use super::limits::Limits;
@@ -31,31 +32,15 @@ pub struct Birth<'a> {
 impl Process {
     /// `PROGRAM serve --config FILE`, its output appended to the log.
     pub fn start(ledger: &Arc<Ledger>, birth: &Birth<'_>) -> io::Result<Process> {
-        let log = File::options().create(true).append(true).open(birth.log)?;
         let entrances = birth.limits.entrances()?;
-        let mut command = Command::new(birth.program);
-        command
-            .arg("serve")
-            .arg("--config")
-            .arg(birth.config)
-            .envs(birth.environment.iter().cloned())
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log)
-            .process_group(0);
-        let parent = std::process::id();
+        let mut command = child_command(birth.program, &[], birth.log)?;
+        command.args(["serve", "--config"]).arg(birth.config);
+        command.envs(birth.environment.iter().cloned());
         let space = birth.namespace;
-        // SAFETY: between fork and exec only async-signal-safe calls are made: prctl, getppid, write
+        // SAFETY: between fork and exec only async-signal-safe calls are made: write
         // and setns; the descriptors stay open until the child has been started.
         unsafe {
             command.pre_exec(move || {
-                if libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL) != 0 {
-                    return Err(io::Error::last_os_error());
-                }
-                // The parent may have ended before the line above.
-                if libc::getppid() as u32 != parent {
-                    return Err(io::Error::from_raw_os_error(libc::ESRCH));
-                }
                 for entrance in &entrances {
                     if libc::write(entrance.as_raw_fd(), c"0".as_ptr().cast(), 1) != 1 {
                         return Err(io::Error::last_os_error());

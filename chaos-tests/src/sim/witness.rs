@@ -30,7 +30,6 @@ pub struct Witness {
 struct Seen {
     entries: BTreeMap<(GroupId, u64), Entry>,
     violations: Vec<String>,
-    deliveries: u64,
     restores: u64,
     /// The last index in each snapshot, by its group and hash.
     snapshots: BTreeMap<(GroupId, u64), u64>,
@@ -69,11 +68,6 @@ impl Witness {
             .collect()
     }
 
-    /// Entries delivered, on all replicas together.
-    pub fn deliveries(&self) -> u64 {
-        self.lock().deliveries
-    }
-
     /// States replaced by a snapshot, at a start or by a leader.
     pub fn restores(&self) -> u64 {
         self.lock().restores
@@ -98,7 +92,6 @@ impl Witness {
 
     fn delivered(&self, host: &str, now_ms: u64, entry: &Committed, last: u64) {
         let mut seen = self.lock();
-        seen.deliveries += 1;
         let digest = xxh3_64(&entry.payload);
         let Committed {
             group, term, index, ..

@@ -303,8 +303,7 @@ fn hint(error: &str) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufRead, BufReader, Write};
-    use std::net::TcpListener;
+    use mocks::http::{Request, respond};
 
     use super::*;
 
@@ -321,21 +320,14 @@ mod tests {
             (200, "7".to_owned()),
             (503, json(&no_leader)),
         ];
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let listener = mocks::listen();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let node = std::thread::spawn(move || {
             answers.map(|(status, body)| {
-                let (mut stream, _) = listener.accept().unwrap();
-                let lines = BufReader::new(&stream).lines().map(Result::unwrap);
-                let mut request = lines.take_while(|line| line != "end");
-                let has_key = request.any(|line| line == "idempotency-key: first");
-                request.for_each(drop);
-                write!(
-                    stream,
-                    "HTTP/1.1 {status} X\r\nconnection: close\r\n\r\n{body}"
-                )
-                .unwrap();
-                has_key
+                let (stream, _) = listener.accept().unwrap();
+                let request = Request::read(&stream).unwrap();
+                respond(&stream, status, body).unwrap();
+                request.header("idempotency-key") == "first"
             })
         });
         let client = Client::new(&url, "key", Trust::default(), None)

@@ -28,23 +28,14 @@ use serde_json::Value;
 use tokio::runtime::Runtime;
 use tools::load::{Counter, venue};
 use tools::local::Local;
-use tools::local::api::NewEvent;
 use tools::local::provider::{Provider, Running, press};
 
 use crate::admin::ask::until;
+use crate::support::nodes::new_event;
+use crate::support::partner::rpc;
+use crate::support::program::{ONSALE, as_operator};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
-
-/// Calls an rpc of a service as the shop, and expects success.
-macro_rules! rpc {
-    ($night:expr, $module:ident::$client:ident.$method:ident, $message:expr) => {
-        $night.wait($night.shop.call($message, |node, ask| async {
-            pb::$module::$client::new(node).$method(ask).await
-        }))
-    };
-}
-use rpc;
 
 /// An event that is on sale at partner 1.
 struct Night {
@@ -59,21 +50,14 @@ impl Night {
     fn open(mut base: Config, policy: &str) -> Night {
         let provider = Provider::new().unwrap();
         provider.configure(&mut base);
-        let local = crate::nodes::start(3, base);
-        let provider = provider.start(Path::new(PROGRAM), &local, 0.0).unwrap();
+        let local = crate::support::nodes::start(3, base);
+        let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
         let (api, runtime, plan) = (
             local.api(),
             Runtime::new().unwrap(),
             venue::plan("Hall", 1, 500),
         );
-        let event = NewEvent {
-            name: "Aida",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 600,
-            plan: &plan,
-            dedupe: false,
-        };
+        let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.open_event(&event).unwrap().event_id;
         let key = api.partner("Shop").unwrap().key;
         api.set_prices(event, PRICES).unwrap();
@@ -101,17 +85,9 @@ impl Night {
 
     /// Runs the program at a node.
     fn run(&self, node: usize, words: &str, input: &str) -> Output {
-        let mut program = Command::new(PROGRAM);
-        program
-            .args(words.replace("EVENT", &self.event.to_string()).split(' '))
-            .current_dir(self.local.folder());
-        program
-            .env(
-                "ONSALE_URL",
-                format!("http://{}", self.local.nodes()[node].http_address),
-            )
-            .env("ONSALE_KEY", self.local.operator_key());
-        let mut child = program
+        let words = words.replace("EVENT", &self.event.to_string());
+        let mut child = as_operator(&self.local, node, &words)
+            .current_dir(self.local.folder())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -170,25 +146,14 @@ impl Night {
             lines: vec![line],
             ..Default::default()
         };
-        rpc!(
-            self,
-            sales_service_client::SalesServiceClient.place_hold,
-            hold
-        );
+        rpc!(self, Sales.place_hold, hold).unwrap();
         let start = pb::StartPaymentRequest {
             event_id: self.event,
             idempotency_key: self.shop.key(),
             hold_id,
             ..Default::default()
         };
-        self.pay(
-            rpc!(
-                self,
-                payments_service_client::PaymentsServiceClient.start_payment,
-                start
-            )
-            .payment,
-        )
+        self.pay(rpc!(self, Payments.start_payment, start).unwrap().payment)
     }
 
     fn pay(&self, payment: Option<pb::Payment>) -> bytes::Bytes {
@@ -200,6 +165,19 @@ impl Night {
                 .ok()
         });
         payment.order_id
+    }
+
+    /// Sets the contact details of an order.
+    #[track_caller]
+    fn set_contact(&self, order_id: bytes::Bytes, contact: Option<pb::Contact>) {
+        let request = pb::DescribeOrderRequest {
+            event_id: self.event,
+            idempotency_key: self.shop.key(),
+            order_id,
+            contact,
+            referral: String::new(),
+        };
+        rpc!(self, AfterSale.describe_order, request).unwrap();
     }
 
     fn kill_leader(&mut self) {

@@ -1,6 +1,5 @@
 //! The audit trails of real nodes: who changed what, who may read it, and what a kept checkpoint proves.
 
-use std::process::Command;
 use std::time::Duration;
 
 use onsale::config::Config;
@@ -10,6 +9,7 @@ use tools::local::Local;
 use crate::admin::HALL;
 use crate::admin::ask::{Asked, until};
 use crate::admin::matrix::house::{House, OTHERS, OURS, PRICES, best, id, id_text};
+use crate::support::program::{as_operator, stdout_of};
 
 /// Returns of each record that a search finds, the oldest first, its command or cause.
 fn commands(page: &Value) -> Vec<&str> {
@@ -24,22 +24,7 @@ fn commands(page: &Value) -> Vec<&str> {
 
 /// Runs the program in the cluster's folder, and returns its output or its error.
 fn onsale(cluster: &Local, node: usize, words: &str) -> Result<String, String> {
-    let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
-        .args(words.split(' '))
-        .current_dir(cluster.folder())
-        .env(
-            "ONSALE_URL",
-            format!("http://{}", cluster.nodes()[node].http_address),
-        )
-        .env("ONSALE_KEY", cluster.operator_key())
-        .output()
-        .expect("starts");
-    let text = |bytes| String::from_utf8(bytes).expect("is text");
-    if output.status.success() {
-        Ok(text(output.stdout))
-    } else {
-        Err(text(output.stderr))
-    }
+    stdout_of(as_operator(cluster, node, words).current_dir(cluster.folder()))
 }
 
 /// Calls a node until it succeeds, under one key.
@@ -58,7 +43,7 @@ fn three_nodes(replicas: u32) -> Local {
     let mut base = Config::default();
     base.cluster.replicas = replicas;
     base.cluster.sale_groups = 2;
-    let cluster = crate::nodes::start(3, base);
+    let cluster = crate::support::nodes::start(3, base);
     for node in 0..3 {
         done(&cluster, node, "POST", "/v1/upgrade/finish", "");
     }

@@ -28,8 +28,8 @@ use tools::local::api::{self, NewEvent};
 use tools::local::{Local, metrics};
 
 use crate::admin::ask::{Asked, until};
-
-const THIS: &str = env!("CARGO_BIN_EXE_onsale");
+use crate::support::nodes::new_event;
+use crate::support::program::{ONSALE, as_operator, output_of};
 
 fn backed_up_to(place: &Path) -> Config {
     let mut config = Config::default();
@@ -43,24 +43,11 @@ fn backed_up_to(place: &Path) -> Config {
 
 /// Runs the program. Returns what it printed, as an error if it failed.
 fn onsale(words: &[&str]) -> Result<String, String> {
-    let output = Command::new(THIS).args(words).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    if output.status.success() {
-        Ok(text)
-    } else {
-        Err(text)
-    }
+    output_of(Command::new(ONSALE).args(words))
 }
 
 fn ctl(local: &Local, words: &[&str]) -> Result<String, String> {
-    let url = format!("http://{}", local.nodes()[0].http_address);
-    onsale(
-        &[
-            &["ctl", "--url", &url, "--key", local.operator_key()],
-            words,
-        ]
-        .concat(),
-    )
+    output_of(as_operator(local, 0, "ctl").args(words))
 }
 
 #[track_caller]
@@ -108,14 +95,7 @@ pub fn metric(local: &Local, node: usize, name: &str) -> f64 {
 }
 
 fn hall(plan: &[u8]) -> NewEvent<'_> {
-    NewEvent {
-        name: "Night",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 1800,
-        plan,
-        dedupe: false,
-    }
+    new_event("Night", "Hall", 1800, plan)
 }
 
 pub fn open_event(local: &Local) -> u64 {
@@ -204,7 +184,7 @@ impl Heir {
     }
 
     fn start(&self) -> Local {
-        Local::resume(THIS.into(), std::slice::from_ref(&self.file)).unwrap()
+        Local::resume(ONSALE.into(), std::slice::from_ref(&self.file)).unwrap()
     }
 
     fn edit_gap(&self, edit: impl FnOnce(&mut Value)) {

@@ -20,9 +20,10 @@ use tonic::Request;
 use tonic_types::StatusExt as _;
 use tools::load::venue;
 use tools::local::Local;
-use tools::local::api::{NewEvent, moment_in};
+use tools::local::api::moment_in;
 
 use crate::admin::ask::until;
+use crate::support::nodes::new_event;
 
 /// The services of the partners 1 and following, with their further settings. The next partner has none.
 const SHOPS: [(&str, &str); 8] = [
@@ -89,14 +90,8 @@ impl Room {
         let keys = (0..=SHOPS.len())
             .map(|at| api.partner(&format!("Shop {at}")).unwrap().key)
             .collect();
-        let event = NewEvent {
-            name: "Aida",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 600,
-            plan: &venue::plan("Hall", 1, 50),
-            dedupe: false,
-        };
+        let plan = venue::plan("Hall", 1, 50);
+        let event = new_event("Aida", "Hall", 600, &plan);
         let event = api.create_event(&event).unwrap().event_id;
         let times = json!({ "lobby_at": moment_in(Duration::ZERO), "opens_at": moment_in(Duration::from_secs(3600)) });
         api.arm_queue(event, &serde_json::from_value(times).unwrap())

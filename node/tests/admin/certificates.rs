@@ -17,6 +17,7 @@ use tools::sandbox;
 
 use crate::admin::ask::until;
 use crate::admin::start;
+use crate::support::program::{ONSALE, stdout_of};
 
 struct Secured {
     local: Local,
@@ -45,7 +46,7 @@ impl Secured {
 
     /// Runs `onsale` beside the certificates; returns what it printed, or what it complained of.
     fn run(&self, words: &str) -> Result<String, String> {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_onsale"));
+        let mut command = Command::new(ONSALE);
         command
             .current_dir(&self.folder)
             .args(words.split_whitespace())
@@ -53,13 +54,7 @@ impl Secured {
         command
             .env("ONSALE_URL", self.url())
             .env("ONSALE_AUTHORITY", "certs/nodes.pem");
-        let done = command.output().expect("starts");
-        let text = |bytes| String::from_utf8(bytes).expect("is text");
-        if done.status.success() {
-            Ok(text(done.stdout))
-        } else {
-            Err(text(done.stderr))
-        }
+        stdout_of(&mut command)
     }
 
     fn operate(&self, words: &str) -> String {

@@ -5,7 +5,6 @@ mod clock;
 mod releases;
 mod shedding;
 
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +28,8 @@ use tools::local::api::{NewEvent, moment_in};
 
 use crate::admin::ask::{Asked, until};
 use crate::admin::matrix::house::{best, id};
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
+use crate::support::nodes::new_event;
+use crate::support::program::{as_operator, stdout_of};
 
 struct Shop {
     local: Local,
@@ -54,7 +53,7 @@ impl Shop {
     fn open(mut base: Config) -> Shop {
         base.cluster.sale_groups = 1;
         base.partner.timeout_ms = 20_000;
-        Shop::at(crate::nodes::start(2, base), 1)
+        Shop::at(crate::support::nodes::start(2, base), 1)
     }
 
     fn at(local: Local, node: usize) -> Shop {
@@ -86,17 +85,13 @@ impl Shop {
 
     /// Runs `onsale ctl` at the first node, again while the root group has no leader.
     fn ctl(&self, words: &str) -> Result<String, String> {
-        let url = format!("http://{}", self.local.nodes()[0].http_address);
         until(words, || {
-            let mut ctl = Command::new(PROGRAM);
-            ctl.args(["ctl", "--url", &url, "--key", self.local.operator_key()]);
-            let output = ctl.args(words.split(' ')).output().unwrap();
-            let said = String::from_utf8(output.stderr).unwrap();
-            if output.status.success() {
-                return Some(Ok(String::from_utf8(output.stdout).unwrap()));
+            match stdout_of(&mut as_operator(&self.local, 0, &format!("ctl {words}"))) {
+                Err(error) if error.contains("No leader") || error.contains("Unknown outcome") => {
+                    None
+                }
+                result => Some(result),
             }
-            let passes = said.contains("No leader") || said.contains("Unknown outcome");
-            (!passes).then_some(Err(said))
         })
     }
 
@@ -194,14 +189,7 @@ impl Shop {
 }
 
 fn hall(plan: &[u8]) -> NewEvent<'_> {
-    NewEvent {
-        name: "Aida",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan,
-        dedupe: false,
-    }
+    new_event("Aida", "Hall", 600, plan)
 }
 
 fn packed(id: &[u8]) -> [u8; 16] {

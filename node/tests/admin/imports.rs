@@ -39,7 +39,7 @@ fn promo_codes_are_added_all_or_none() {
 
 #[test]
 fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
-    let local = crate::nodes::start(1, Config::default());
+    let local = crate::support::nodes::start(1, Config::default());
     let call = |method, path: &str, body: &str| {
         let answer = Asked::by(&local, method, path)
             .body(body)
@@ -117,7 +117,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
 #[ignore = "slow: waits until the cluster gives up on the import"]
 fn cluster_ends_the_import_of_a_node_that_died() {
     const GUESTS: u64 = 3_000;
-    let mut local = crate::nodes::start(3, Config::default());
+    let mut local = crate::support::nodes::start(3, Config::default());
     let addresses = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
     let created =
         Asked::by(&local, "POST", "/v1/events?name=Gala").bytes(&venue::plan("Hall", 1, 4_000));

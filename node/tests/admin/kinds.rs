@@ -6,12 +6,6 @@ use std::time::Duration;
 
 use onsale::config::Config;
 use proto::channel::v1 as pb;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::prices_service_client::PricesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tools::load::Counter;
@@ -19,28 +13,18 @@ use tools::local::Local;
 use tools::local::api::moment_in;
 
 use crate::admin::ask::until;
+use crate::support::partner::rpc;
+use crate::support::program::{ONSALE, as_operator};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
-
-macro_rules! rpc {
-    ($shop:expr, $client:ident.$method:ident, $message:expr) => {
-        $shop
-            .runtime
-            .block_on($shop.counter.call($message, |node, ask| async move {
-                $client::new(node).$method(ask).await
-            }))
-    };
-}
-
-struct Shop {
+struct Site {
     event_id: u64,
-    counter: Counter,
+    shop: Counter,
     runtime: Runtime,
 }
 
-impl Shop {
+impl Site {
     /// Applies a copy of an example, with its event in the future and the changes made.
-    fn of(local: &Local, name: &str, changes: &[(&str, &str)]) -> Shop {
+    fn of(local: &Local, name: &str, changes: &[(&str, &str)]) -> Site {
         let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
         let folder = tempfile::tempdir().unwrap();
         for part in ["events", "plans", "prices", "policies"] {
@@ -53,14 +37,8 @@ impl Shop {
             std::fs::write(folder.path().join(file), text).unwrap();
         }
         let apply = || {
-            let said = Command::new(PROGRAM)
-                .args(["ctl", "--json", "events", "apply", "--yes"])
+            let said = as_operator(local, 0, "ctl --json events apply --yes")
                 .arg(folder.path().join(format!("events/{name}.toml")))
-                .env(
-                    "ONSALE_URL",
-                    format!("http://{}", local.nodes()[0].http_address),
-                )
-                .env("ONSALE_KEY", local.operator_key())
                 .output()
                 .unwrap();
             assert!(
@@ -76,37 +54,33 @@ impl Shop {
             local.api().partner(name).unwrap().key,
             Runtime::new().unwrap(),
         );
-        let counter =
+        let shop =
             runtime.block_on(async { Counter::new(&local.partner_addresses(), &key, event_id, 1) });
-        let shop = Shop {
+        let site = Site {
             event_id,
-            counter: counter.unwrap(),
+            shop: shop.unwrap(),
             runtime,
         };
         until("the node knows the key and the policy", || {
-            shop.inventory(None)
+            site.inventory(None)
                 .ok()
                 .filter(|told| !told.sections.is_empty())
         });
-        shop
+        site
     }
 
     fn inventory(&self, trip: Option<pb::Trip>) -> anyhow::Result<pb::GetInventoryResponse> {
         let event_id = self.event_id;
         rpc!(
             self,
-            SeatsServiceClient.get_inventory,
+            Seats.get_inventory,
             pb::GetInventoryRequest { event_id, trip }
         )
     }
 
     fn event(&self) -> pb::Event {
         let event_id = self.event_id;
-        let told = rpc!(
-            self,
-            CatalogueServiceClient.get_event,
-            pb::GetEventRequest { event_id }
-        );
+        let told = rpc!(self, Catalogue.get_event, pb::GetEventRequest { event_id });
         told.unwrap().event.unwrap()
     }
 
@@ -127,7 +101,7 @@ impl Shop {
         }];
         let hold = pb::PlaceHoldRequest {
             event_id: self.event_id,
-            idempotency_key: self.counter.key(),
+            idempotency_key: self.shop.key(),
             lines: vec![pb::HoldLine {
                 line: Some(line),
                 tickets,
@@ -139,7 +113,7 @@ impl Shop {
             payment_reference: "cash".into(),
             draw: false,
         };
-        rpc!(self, TicketsServiceClient.buy_tickets, ask)
+        rpc!(self, Tickets.buy_tickets, ask)
     }
 }
 
@@ -160,7 +134,7 @@ fn each_example_is_applied_and_sells_its_kinds_of_tickets() {
 }
 
 fn railway(local: &Local) {
-    let shop = Shop::of(local, "railway", &[]);
+    let site = Site::of(local, "railway", &[]);
     let trip = |from: &str, to: &str| {
         Some(pb::Trip {
             from_stop: from.into(),
@@ -168,7 +142,7 @@ fn railway(local: &Local) {
         })
     };
     let quote = pb::QuoteTicketsRequest {
-        event_id: shop.event_id,
+        event_id: site.event_id,
         lines: vec![pb::QuoteLine {
             tickets: Some(pb::TicketCount {
                 count: 1,
@@ -179,14 +153,14 @@ fn railway(local: &Local) {
         trip: trip("Hamburg", "Frankfurt"),
         ..Default::default()
     };
-    let quoted = rpc!(shop, PricesServiceClient.quote_tickets, quote).unwrap();
+    let quoted = rpc!(site, Prices.quote_tickets, quote).unwrap();
     assert_eq!(quoted.price.unwrap().total, 12_000);
     let best = pb::hold_line::Line::BestAvailable(pb::BestAvailable {
         quantity: 1,
         ..Default::default()
     });
     let buy = |trip| {
-        shop.buy(
+        site.buy(
             best.clone(),
             "adult",
             pb::PlaceHoldRequest {
@@ -208,20 +182,20 @@ fn railway(local: &Local) {
         (&trip("Hamburg", "Frankfurt"), 2)
     );
     let left = |from, to| {
-        let told = shop.inventory(trip(from, to)).unwrap();
+        let told = site.inventory(trip(from, to)).unwrap();
         (told.sections.len(), told.sections[0].tickets, told.fare)
     };
     assert_eq!(
         [left("Kassel", "Basel"), left("Frankfurt", "Basel")],
         [(6, 47, 14), (6, 48, 9)]
     );
-    let kit = String::from_utf8(local.api().read(shop.event_id, "gate/kit").unwrap()).unwrap();
+    let kit = String::from_utf8(local.api().read(site.event_id, "gate/kit").unwrap()).unwrap();
     assert!(kit.contains("Coach 1 (Hamburg – Frankfurt)"), "{kit}");
     // A child for one short leg, and first class for the dearest trip.
-    assert_eq!(shop.price_range(), (600, 18_000));
+    assert_eq!(site.price_range(), (600, 18_000));
 
     let report = |name: &str| -> Vec<Value> {
-        let table = local.api().read(shop.event_id, &format!("reports/{name}"));
+        let table = local.api().read(site.event_id, &format!("reports/{name}"));
         let mut table: Value = serde_json::from_slice(&table.unwrap()).unwrap();
         serde_json::from_value(table["rows"].take()).unwrap()
     };
@@ -237,16 +211,16 @@ fn railway(local: &Local) {
 }
 
 fn museum(local: &Local) {
-    let shop = Shop::of(local, "museum", &[]);
-    let bought = shop.buy(standing(2), "child", Default::default()).unwrap();
-    let slot = shop.inventory(None).unwrap().sections.remove(2);
+    let site = Site::of(local, "museum", &[]);
+    let bought = site.buy(standing(2), "child", Default::default()).unwrap();
+    let slot = site.inventory(None).unwrap().sections.remove(2);
     let ask = pb::GetGooglePassRequest {
-        event_id: shop.event_id,
+        event_id: site.event_id,
         order_id: bought.order_id,
         place: 1,
         issuer_id: "33".into(),
     };
-    let pass = rpc!(shop, TicketsServiceClient.get_google_pass, ask).unwrap();
+    let pass = rpc!(site, Tickets.get_google_pass, ask).unwrap();
     let class: Value = serde_json::from_str(&pass.class_json).unwrap();
     let start: jiff::Timestamp = class["dateTime"]["start"]
         .as_str()
@@ -266,15 +240,15 @@ fn festival(local: &Local) {
         ("buyers = 4", "buyers = 2"),
         ("48 h", "3 s"),
     ];
-    let shop = Shop::of(local, "festival", &changes);
-    let sections = shop.inventory(None).unwrap().sections;
+    let site = Site::of(local, "festival", &changes);
+    let sections = site.inventory(None).unwrap().sections;
     assert_eq!(
         (sections[1].kind(), &sections[1].related[..]),
         (pb::SectionKind::Pass, &[3, 4, 5][..])
     );
-    assert_eq!(shop.price_range(), (5_000, 39_000), "camping is no ticket");
+    assert_eq!(site.price_range(), (5_000, 39_000), "camping is no ticket");
     assert!(!sections[3].is_on_sale && sections[3].next_batch_ms > 0);
-    let refused = shop
+    let refused = site
         .buy(standing(3), "adult", Default::default())
         .unwrap_err();
     assert_eq!(refused.to_string(), "REJECTION_REASON_SECTION_NOT_ON_SALE");
@@ -282,12 +256,12 @@ fn festival(local: &Local) {
     let cart = json!({ "lines": [{ "section": 0, "quantity": 1 }] });
     let cart: Value = local
         .api()
-        .post(shop.event_id, "counter/holds", &cart)
+        .post(site.event_id, "counter/holds", &cart)
         .unwrap();
     assert_eq!(cart["places"].as_array().map(Vec::len), Some(1), "{cart}");
 
     let buyer = "anna".into();
-    let bought = shop
+    let bought = site
         .buy(
             standing(1),
             "crew",
@@ -303,16 +277,16 @@ fn festival(local: &Local) {
         .map(|day| day.section.as_str());
     assert_eq!(days.collect::<Vec<_>>(), ["Friday", "Saturday", "Sunday"]);
     // The leader lets the order go by itself, since it has joined no group.
-    let event_id = shop.event_id;
+    let event_id = site.event_id;
     until("the order is refunded", || {
         let ask = pb::GetCaseRequest {
             event_id,
             order_id: bought.order_id.clone(),
         };
-        let case = rpc!(shop, AfterSaleServiceClient.get_case, ask).unwrap();
+        let case = rpc!(site, AfterSale.get_case, ask).unwrap();
         (case.returned_by_partner == 15_200).then_some(())
     });
-    assert_eq!(shop.inventory(None).unwrap().sections[1].tickets, 1_200);
+    assert_eq!(site.inventory(None).unwrap().sections[1].tickets, 1_200);
 }
 
 fn a_room_is_not_sold_out_while_a_batch_is_to_come(local: &Local) {
@@ -331,29 +305,29 @@ fn a_room_is_not_sold_out_while_a_batch_is_to_come(local: &Local) {
             ("from = 2083-03", &format!("{time}-03")),
             ("[groups]", &the_rest),
         ];
-        let shop = Shop::of(local, "festival", &changes);
+        let site = Site::of(local, "festival", &changes);
         until("the room is armed before its opening", || {
             let times = json!({ "lobby_at": moment_in(Duration::ZERO), "opens_at": moment_in(Duration::from_millis(500)) });
             let times = serde_json::from_value(times).unwrap();
-            local.api().arm_queue(shop.event_id, &times).ok()
+            local.api().arm_queue(site.event_id, &times).ok()
         });
         let join = pb::JoinRequest {
-            event_id: shop.event_id,
+            event_id: site.event_id,
             visitor: "anna".into(),
             ..Default::default()
         };
         until("the visitor joins", || {
-            rpc!(shop, AdmissionServiceClient.join, join.clone()).ok()
+            rpc!(site, Admission.join, join.clone()).ok()
         });
         let ask = pb::StatusRequest {
-            event_id: shop.event_id,
+            event_id: site.event_id,
             visitor: join.visitor,
         };
         let phase = until("the room is open", || {
-            let told = rpc!(shop, AdmissionServiceClient.status, ask.clone()).ok()?;
+            let told = rpc!(site, Admission.status, ask.clone()).ok()?;
             Some(told.place?.phase()).filter(|phase| *phase != Lobby)
         });
-        let event = shop.event();
+        let event = site.event();
         assert_eq!((phase, event.sold_out), (expected, expected == SoldOut));
         assert_eq!(event.seats.unwrap().free, 8_022);
     }
@@ -362,7 +336,7 @@ fn a_room_is_not_sold_out_while_a_batch_is_to_come(local: &Local) {
 #[test]
 #[ignore = "slow: runs a whole demo"]
 fn the_demo_sells_a_season_out_while_its_deciding_leader_is_killed() {
-    let demo = Command::new(PROGRAM)
+    let demo = Command::new(ONSALE)
         .args(["demo", "--example", "season", "--seconds", "1"])
         .args(["--profile", "fast", "--json", "-"])
         .output()

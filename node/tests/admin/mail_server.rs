@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use mocks::smtp::{PASSWORD, Smtp};
 use onsale::config::Config;
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
 use crate::admin::ask::{Asked, until};
 use crate::admin::matrix::house::{House, OTHERS, OURS, PRICES, id};
-use crate::smtp::{PASSWORD, Smtp};
 
 fn with(mut settings: Value, field: &str, value: impl Into<Value>) -> Value {
     settings[field] = value.into();
@@ -25,7 +25,7 @@ fn any_file_contains(directory: &Path, text: &str) -> bool {
 
 #[test]
 fn events_on_every_node_use_their_organisers_server_without_a_restart() {
-    let local = crate::nodes::start(2, Config::default());
+    let local = crate::support::nodes::start(2, Config::default());
     let call = |node: usize, method, path: &str, body: &str| {
         let answer = Asked::by(&local, method, path)
             .body(body)

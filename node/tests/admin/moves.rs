@@ -5,19 +5,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use cluster::components::WallClock;
 use futures::future::join_all;
 use onsale::config::Config;
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
+use tools::load::connect::{Bearer, Tcp};
 use tools::load::{Answer, Call, Client, Line, venue};
 use tools::local::Local;
-use tools::local::api::NewEvent;
 
 use crate::admin::ask::{Asked, until};
 use crate::admin::backup::{confirm, hold, open_event};
-use crate::nodes::start;
+use crate::support::nodes::{new_event, start};
+use crate::support::partner::{confirm_call, new_keys};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -100,14 +98,7 @@ fn move_under(load: Load) {
     base.http.body_mib = 256;
     let local = start(3, base);
     let (api, plan) = (local.api(), venue::plan("Stadium", load.sections, 1_000));
-    let event = NewEvent {
-        name: "Aida",
-        venue: "Stadium",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan: &plan,
-        dedupe: false,
-    };
+    let event = new_event("Aida", "Stadium", 600, &plan);
     let event = api.open_event(&event).unwrap();
     let (mut group, event) = (event.group, event.event_id);
     let key = api.partner("Shop").unwrap().key;
@@ -197,8 +188,7 @@ async fn buy(
     (first, rest): (u64, Duration),
     buying: &Buying,
 ) -> Vec<String> {
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let (mut keys, mut sold, mut last_index) = (Keys::new(seed, &wall), Vec::new(), 0);
+    let (mut keys, mut sold, mut last_index) = (new_keys(seed), Vec::new(), 0);
     while !buying.is_over.load(Ordering::SeqCst) {
         keys.tick(tokio::time::Instant::now());
         let [hold, buyer, order] = std::array::from_fn(|_| keys.make());
@@ -211,14 +201,7 @@ async fn buy(
             lines,
         };
         let mut seat = String::new();
-        for call in [
-            place,
-            Call::ConfirmHold {
-                hold,
-                order,
-                payment,
-            },
-        ] {
+        for call in [place, confirm_call(hold, order, payment)] {
             let asked = Instant::now();
             let answer = client.call(event, keys.make(), call, PATIENCE).await;
             let Ok(Answer::Done {

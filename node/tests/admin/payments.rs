@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::{Net, WallClock as _};
 use onsale::config::Config;
 use onsale_engine::providers::ProviderConfig;
 use payments::PaymentId;
@@ -15,13 +15,15 @@ use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::load::{Answer, Client, Line, Payments};
 use tools::local::api::NewEvent;
 use tools::local::{Local, ports};
 use tools::sandbox;
 
 use crate::admin::ask::{Asked, until};
 use crate::admin::{HALL, start};
+use crate::support::nodes::new_event;
+use crate::support::partner::{hold_call, new_keys};
 
 const SECRET: &str = "a secret of some length";
 /// A provider that was away is asked within this.
@@ -68,24 +70,19 @@ impl Shop {
         let api = cluster.api();
         let partner = api.partner("A shop").expect("is made");
         let event = api.create_event(&NewEvent {
-            name: "Paid on a page",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 120,
-            plan: HALL.as_bytes(),
             dedupe: true,
+            ..new_event("Paid on a page", "Hall", 120, HALL.as_bytes())
         });
         let event = event.expect("is made").event_id;
         api.set_prices(event, PRICES).expect("a price list");
         api.command(event, "open").expect("opens");
         let net: Arc<dyn Net> = Arc::new(Tcp);
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
         let nodes = cluster.partner_addresses();
         let key = Bearer::new(&partner.key).expect("a key");
         Shop {
             holds: Client::unary(&net, &nodes, key.clone()).expect("connects"),
             payments: Payments::new(&net, &nodes, &key).expect("connects"),
-            keys: Keys::new(7, &wall),
+            keys: new_keys(7),
             cluster,
             provider,
             event,
@@ -116,13 +113,7 @@ impl Shop {
 
     async fn hold(&mut self) -> Id {
         let hold = self.key();
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![Line::best(1)],
-        };
+        let place = hold_call(hold, 0, vec![Line::best(1)]);
         let held = self.holds.call(self.event, hold, place, PATIENCE).await;
         assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
         hold

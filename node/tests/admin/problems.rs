@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use mocks::smtp::Smtp;
 use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::local::Local;
 
 use crate::admin::ask::{Asked, until};
-use crate::nodes::start;
-use crate::smtp::Smtp;
+use crate::support::nodes::start;
 
 fn call(local: &Local, method: &'static str, path: &str, body: &Value) -> Value {
     let body = if body.is_null() {

@@ -4,16 +4,17 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale::config::Config;
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, venue};
+use tools::load::connect::{Bearer, Tcp};
+use tools::load::{Answer, Client, Line, venue};
 use tools::local::Local;
-use tools::local::api::NewEvent;
 
 use crate::admin::ask::{Asked, until};
+use crate::support::nodes::new_event;
+use crate::support::partner::{confirm_call, hold_call, new_keys};
+use crate::support::program::ONSALE;
 
 const LIMIT: Duration = Duration::from_secs(120);
 const PAIRS: u64 = 20;
@@ -22,21 +23,14 @@ const PAIRS: u64 = 20;
 fn sell(local: &Local) -> u64 {
     let api = local.api();
     let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
-    let night = NewEvent {
-        name: "Night",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 1800,
-        plan: &venue::plan("Hall", 1, 100),
-        dedupe: false,
-    };
+    let plan = venue::plan("Hall", 1, 100);
+    let night = new_event("Night", "Hall", 1800, &plan);
     api.open_event(&night).unwrap();
     let event = api.open_event(&night).unwrap().event_id;
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
-            (Arc::new(Tcp), Arc::new(MachineClock));
+        let net: Arc<dyn Net> = Arc::new(Tcp);
         let client = Client::unary(&net, &local.partner_addresses(), key).unwrap();
-        let mut keys = Keys::new(1, &wall);
+        let mut keys = new_keys(1);
         for pair in 0..PAIRS {
             if pair == PAIRS / 2 {
                 let to = json!({ "group": api.event(event).unwrap().group % 2 + 1 });
@@ -47,19 +41,8 @@ fn sell(local: &Local) -> u64 {
                 });
             }
             let (hold, order) = (keys.make(), keys.make());
-            let place = Call::PlaceHold {
-                pass: String::new(),
-                hold,
-                buyer: hold,
-                ttl_s: 0,
-                lines: vec![Line::best(2)],
-            };
-            let payment = "cash".to_owned();
-            let confirm = Call::ConfirmHold {
-                hold,
-                order,
-                payment,
-            };
+            let place = hold_call(hold, 0, vec![Line::best(2)]);
+            let confirm = confirm_call(hold, order, "cash".to_owned());
             for (key, call) in [(hold, place), (order, confirm)] {
                 let answer = client.call(event, key, call, LIMIT).await;
                 assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");
@@ -80,7 +63,7 @@ fn a_backed_up_sale_is_replayed_to_its_digests_and_with_an_allotment() {
     let local = crate::admin::start(1, base);
     let event = sell(&local).to_string();
     let replay = |words: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_onsale"));
+        let mut command = Command::new(ONSALE);
         let output = command.args(["replay", "--from", &backup]).args(words);
         let output = output.output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();

@@ -7,15 +7,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use tempfile::TempDir;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, venue};
-use tools::local::api::NewEvent;
+use tools::load::connect::{Bearer, Tcp};
+use tools::load::{Answer, Client, Line, venue};
 use tools::local::{Local, ports};
 
-const THIS: &str = env!("CARGO_BIN_EXE_onsale");
+use crate::support::nodes::new_event;
+use crate::support::partner::{hold_call, new_keys};
+use crate::support::program::ONSALE;
+
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const LIMIT: Duration = Duration::from_secs(60);
 const HAND_OVER: &str =
@@ -63,7 +64,7 @@ impl Site {
     /// Runs a rollout that installs the program, or only stops nodes if there is none. Returns what it printed.
     fn roll(&mut self, program: Option<&Path>, words: &[&str]) -> Result<String, String> {
         let url = format!("http://{}", self.local.nodes()[0].http_address);
-        let mut rollout = Command::new(THIS)
+        let mut rollout = Command::new(ONSALE)
             .args(["ctl", "--url", &url, "--key", self.local.operator_key()])
             .args(["rollout", "--watch-s", "1", "--run", HAND_OVER])
             .args(words)
@@ -112,35 +113,19 @@ impl Shop {
     fn open(local: &Local) -> Shop {
         let api = local.api();
         let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
-        let night = NewEvent {
-            name: "Night",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 1800,
-            plan: &venue::plan("Hall", 10, 500),
-            dedupe: false,
-        };
+        let plan = venue::plan("Hall", 10, 500);
+        let night = new_event("Night", "Hall", 1800, &plan);
         let event = api.open_event(&night).unwrap().event_id;
         let (nodes, is_closing) = (local.partner_addresses(), Arc::new(AtomicBool::new(false)));
         let closes = Arc::clone(&is_closing);
         let selling = async move {
-            let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
-                (Arc::new(Tcp), Arc::new(MachineClock));
-            let (client, mut keys) = (
-                Client::unary(&net, &nodes, key).unwrap(),
-                Keys::new(1, &wall),
-            );
+            let net: Arc<dyn Net> = Arc::new(Tcp);
+            let (client, mut keys) = (Client::unary(&net, &nodes, key).unwrap(), new_keys(1));
             let mut held = 0;
             while !closes.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
                 let hold = keys.make();
-                let place = Call::PlaceHold {
-                    pass: String::new(),
-                    hold,
-                    buyer: hold,
-                    ttl_s: 0,
-                    lines: vec![Line::best(1)],
-                };
+                let place = hold_call(hold, 0, vec![Line::best(1)]);
                 let answer = client.call(event, hold, place, LIMIT).await;
                 assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");
                 held += 1;
@@ -170,8 +155,8 @@ impl Shop {
 #[test]
 #[ignore = "slow: restarts nodes in several rollouts"]
 fn a_rollout_stops_at_a_node_that_stays_away_and_goes_on_with_it() {
-    let this = Some(Path::new(THIS));
-    let mut site = Site::start(Path::new(THIS));
+    let this = Some(Path::new(ONSALE));
+    let mut site = Site::start(Path::new(ONSALE));
     let shop = Shop::open(&site.local);
     assert_eq!(
         site.roll(this, &["--to", VERSION]).unwrap().trim(),
@@ -227,7 +212,7 @@ fn a_rollout_upgrades_the_second_release_and_takes_it_back() {
     let released = program_of("f52b6d6e");
     let mut site = Site::start(&released);
     let shop = Shop::open(&site.local);
-    for program in [Path::new(THIS), &released, Path::new(THIS)] {
+    for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
         let done = site.roll(Some(program), &[]).unwrap();
         assert_eq!(done.split(',').count(), 3, "{done}");
     }
@@ -251,9 +236,9 @@ fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
     let mut site = Site::start(&released);
     let shop = Shop::open(&site.local);
     for (program, version) in [
-        (Path::new(THIS), VERSION),
+        (Path::new(ONSALE), VERSION),
         (&released, released_version),
-        (Path::new(THIS), VERSION),
+        (Path::new(ONSALE), VERSION),
     ] {
         let done = site.roll(Some(program), &["--to", version]).unwrap();
         assert_eq!(done.split(',').count(), 3, "{done}");

@@ -1,7 +1,5 @@
 //! Series whose performances are spread over the nodes of a cluster.
 
-use std::process::Command;
-
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
@@ -10,6 +8,7 @@ use tools::local::Local;
 use super::ask::{Asked, until};
 use super::matrix::house::{House, OURS, PRICES};
 use super::{CLUSTER, HALL, start};
+use crate::support::program::{as_operator, stdout_of};
 
 /// London's clocks go forward on Sunday, 28 March 2083.
 const FIRST: &str = "2083-03-26T19:30";
@@ -55,12 +54,7 @@ fn opening_night(local: &Local, name: &str) -> u64 {
 
 #[track_caller]
 fn ctl(words: &str) -> String {
-    let url = format!("http://{}", CLUSTER.nodes()[0].http_address);
-    let mut program = Command::new(env!("CARGO_BIN_EXE_onsale"));
-    program.args(["ctl", "--url", &url, "--key", CLUSTER.operator_key()]);
-    let output = program.args(words.split(' ')).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    String::from_utf8(output.stdout).unwrap()
+    stdout_of(&mut as_operator(&CLUSTER, 0, &format!("ctl {words}"))).unwrap()
 }
 
 fn count(result: &Value, outcome: &str) -> usize {

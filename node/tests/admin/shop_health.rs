@@ -11,7 +11,7 @@ use crate::admin::matrix::house::{House, OURS, ROOM, best, id, now_ms};
 fn start(nodes: usize) -> Local {
     let mut config = Config::default();
     config.cluster.sale_groups = 2;
-    crate::nodes::start(nodes, config)
+    crate::support::nodes::start(nodes, config)
 }
 
 /// Waits until a node's shop reports this state, and returns the shop's address.

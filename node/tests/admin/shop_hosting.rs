@@ -10,7 +10,7 @@ use crate::admin::matrix::house::{House, OURS, best, id, moment, now_ms};
 
 #[test]
 fn nodes_share_one_key_that_the_first_visit_creates() {
-    let local = crate::nodes::start(2, Config::default());
+    let local = crate::support::nodes::start(2, Config::default());
     let call = |method, path: &str, body: &str| {
         Asked::by(&local, method, path)
             .body(body)

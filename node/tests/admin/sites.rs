@@ -4,13 +4,13 @@ mod shop;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
 use tools::local::Local;
 
 use crate::admin::backup::{metric, until_covered};
+use crate::support::program::{as_operator, output_of};
 use shop::Shop;
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -26,18 +26,7 @@ fn until(what: &str, mut is_so: impl FnMut() -> bool) {
 
 /// Returns what the command printed at a node, as an error if it failed.
 fn ctl(local: &Local, index: usize, words: &str) -> Result<String, String> {
-    let url = format!("http://{}", local.nodes()[index].http_address);
-    let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
-        .args(["ctl", "--url", &url, "--key", local.operator_key()])
-        .args(words.split(' '))
-        .output()
-        .unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    if output.status.success() {
-        Ok(text)
-    } else {
-        Err(text)
-    }
+    output_of(&mut as_operator(local, index, &format!("ctl {words}")))
 }
 
 /// Repeats a command until it prints some words, whether it fails or not. Returns all that it printed.
@@ -63,7 +52,7 @@ fn start(nodes: usize, change: impl FnOnce(&mut Config)) -> Local {
     base.index.enabled = false;
     base.log.segment_mib = 4;
     change(&mut base);
-    crate::nodes::start(nodes, base)
+    crate::support::nodes::start(nodes, base)
 }
 
 /// Returns all files under a folder, with their bytes.

@@ -13,21 +13,10 @@ use tools::local::Local;
 
 use crate::admin::ask::{Asked, until};
 use crate::admin::{HALL, start};
+use crate::support::program::{ONSALE, as_operator, stdout_of};
 
 fn top(cluster: &Local, words: &[&str]) -> Result<String, String> {
-    let url = format!("http://{}", cluster.nodes()[0].http_address);
-    let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
-        .args(["ctl", "--url", &url, "--key", cluster.operator_key()])
-        .args(["top", "--every", "1"])
-        .args(words)
-        .output()
-        .expect("the program starts");
-    let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
-    if output.status.success() {
-        Ok(text(output.stdout))
-    } else {
-        Err(text(output.stderr))
-    }
+    stdout_of(as_operator(cluster, 0, "ctl top --every 1").args(words))
 }
 
 #[test]
@@ -96,7 +85,7 @@ fn q_and_ctrl_c_quit_and_restore_the_terminal() {
     for (keys, status) in [("xq", 0), ("\x03", 130)] {
         let (mut user, program) = terminal();
         let before = modes(&user);
-        let child = Command::new(env!("CARGO_BIN_EXE_onsale"))
+        let child = Command::new(ONSALE)
             .args(["ctl", "--url", &url, "--key", cluster.operator_key()])
             .args(["top", "--every", "3600"])
             .stdin(program.try_clone().expect("is open"))

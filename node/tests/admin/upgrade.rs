@@ -1,6 +1,5 @@
 //! What `upgrade finish` and its preview report, and what happens to running sales.
 
-use std::process::Command;
 use std::time::Instant;
 
 use serde_json::{Value, json};
@@ -9,6 +8,7 @@ use crate::released::ask::Caller;
 use crate::released::opened::Opened;
 use crate::released::player::{LIMIT, back_off};
 use crate::released::release::{DE4AF26, F52B6D6E};
+use crate::support::program::{as_operator, stdout_of};
 
 #[test]
 fn exhibition_is_named_by_any_node_and_keeps_selling() {
@@ -90,22 +90,7 @@ fn frozen_sale_is_reported_as_not_examined() {
 }
 
 fn ctl(opened: &Opened, node: usize, words: &str) -> Value {
-    let local = opened.local();
-    let output = Command::new(crate::released::ONSALE)
-        .args(["ctl", "--json"])
-        .args(words.split(' '))
-        .env(
-            "ONSALE_URL",
-            format!("http://{}", local.nodes()[node].http_address),
-        )
-        .env("ONSALE_KEY", local.operator_key())
-        .current_dir(local.folder())
-        .output()
-        .unwrap();
-    assert!(
-        output.status.success(),
-        "{words}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    serde_json::from_slice(&output.stdout).unwrap()
+    let mut command = as_operator(opened.local(), node, &format!("ctl --json {words}"));
+    let output = stdout_of(command.current_dir(opened.local().folder())).expect(words);
+    serde_json::from_str(&output).unwrap()
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use tools::local::api;
 
 use super::node::Node;
+use crate::support::program::ONSALE;
 
 const LOOK_LIMIT: Duration = Duration::from_secs(30);
 
@@ -28,12 +29,7 @@ async fn boards_and_alarms_name_what_a_node_tells_and_all_of_it() {
     std::fs::write(metrics.path(), told).expect("is written");
     let check = Path::new(env!("CARGO_MANIFEST_DIR")).join("../grafana/check");
     let done = Command::new(check)
-        .args([
-            "--static",
-            "--complete",
-            "--onsale",
-            env!("CARGO_BIN_EXE_onsale"),
-        ])
+        .args(["--static", "--complete", "--onsale", ONSALE])
         .arg("--metrics")
         .arg(metrics.path())
         .output()

@@ -4,8 +4,10 @@ mod habits;
 
 use std::process::{Command, Output};
 
+use crate::support::program::ONSALE;
+
 fn onsale(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_onsale"))
+    Command::new(ONSALE)
         .args(arguments)
         .env_remove("ONSALE_URL")
         .env_remove("ONSALE_KEY")
@@ -221,7 +223,7 @@ fn bash_completes_commands_and_flags() {
         ("ctl top --ev", "--every\n"),
     ] {
         let output = Command::new("bash")
-            .args(["-c", script, env!("CARGO_BIN_EXE_onsale")])
+            .args(["-c", script, ONSALE])
             .args(typed.split(' '))
             .output()
             .expect("bash starts");
@@ -269,7 +271,7 @@ fn ca_certificate_comes_from_the_option_or_either_variable() {
             (vec![old, new], Some("--ca-cert=/no/option"), "/no/option"),
         ] {
             // The missing file ends the command before it connects.
-            let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
+            let output = Command::new(ONSALE)
                 .args(line.split(' ').chain(option))
                 .env_clear()
                 .envs(variables)

@@ -9,6 +9,7 @@ use tools::load::{Answer, Call, Client, Line};
 use tools::local::api::moment_in;
 
 use crate::edge::node::Node;
+use crate::support::partner::confirm_call;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// They buy both of two events; others buy a third.
@@ -29,11 +30,7 @@ async fn buy(client: &Client, keys: &mut Keys, event: u64, buyer: [u8; 16]) {
         ttl_s: 0,
         lines: vec![Line::best(2)],
     };
-    let confirm = Call::ConfirmHold {
-        hold,
-        order: keys.make(),
-        payment: "paid".into(),
-    };
+    let confirm = confirm_call(hold, keys.make(), "paid".into());
     for (key, call) in [(hold, place), (keys.make(), confirm)] {
         let answer = client.call(event, key, call, LIMIT).await;
         assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::sync::Arc;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale::config::Config;
 use prost::Message as _;
 use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
@@ -14,13 +14,17 @@ use tonic::Request;
 use tonic::service::Interceptor as _;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tools::load::call::{Call, Id, Line};
-use tools::load::connect::{self, Bearer, MachineClock, Tcp};
+use tools::load::call::{Id, Line};
+use tools::load::connect::{self, Bearer, Tcp};
 use tools::load::keys::Keys;
 use tools::load::unary::{self, Sales};
 use tools::local::api::{self, Api, NewEvent};
 use tools::local::provider::{Provider, Running};
 use tools::local::{Local, metrics};
+
+use crate::support::nodes::new_event;
+use crate::support::partner::{hold_call, new_keys};
+use crate::support::program::ONSALE;
 
 /// More than buyers are at any time.
 const PLACES: u32 = 10_000;
@@ -40,16 +44,12 @@ impl Node {
     pub fn start(configure: impl FnOnce(&mut Config)) -> Node {
         let mut base = Config::default();
         configure(&mut base);
-        let local = crate::nodes::start(1, base);
+        let local = crate::support::nodes::start(1, base);
         let api = local.api();
         let partner = api.partner("Edge").expect("a partner is made");
         let event = api.open_event(&NewEvent {
-            name: "Edge",
-            venue: "Bowl",
             test_mode: true,
-            hold_ttl_s: 1800,
-            plan: &plan::bowl(PLACES).to_json(),
-            dedupe: false,
+            ..new_event("Edge", "Bowl", 1800, &plan::bowl(PLACES).to_json())
         });
         Node {
             event: event.expect("an event is opened").event_id,
@@ -103,8 +103,7 @@ impl Node {
     }
 
     pub fn keys(&self, seed: u64) -> Keys {
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-        Keys::new(seed, &wall)
+        new_keys(seed)
     }
 
     /// `cap` seats of the event are all that the partner's channel may have.
@@ -133,7 +132,7 @@ impl Node {
     /// `onsale ctl` as an operator of this node.
     pub fn run_ctl(&self, arguments: &[&str]) -> Output {
         let http = format!("http://{}", self.local.nodes()[0].http_address);
-        Command::new(env!("CARGO_BIN_EXE_onsale"))
+        Command::new(ONSALE)
             .args(["ctl", "--url", &http, "--key", self.local.operator_key()])
             .args(arguments)
             .output()
@@ -147,7 +146,7 @@ impl Node {
 
     /// Starts the payment provider that this node was configured with.
     pub fn start_provider(&self, provider: Provider) -> Running {
-        let program = PathBuf::from(env!("CARGO_BIN_EXE_onsale"));
+        let program = PathBuf::from(ONSALE);
         provider.start(&program, &self.local, 0.0).expect("starts")
     }
 
@@ -157,13 +156,7 @@ impl Node {
 
     /// A hold of the best seat by whom this key belongs to; `id` names the call, the hold and the buyer.
     pub async fn hold_best(&self, key: &str, id: Id) {
-        let call = Call::PlaceHold {
-            pass: String::new(),
-            hold: id,
-            buyer: id,
-            ttl_s: 600,
-            lines: vec![Line::best(1)],
-        };
+        let call = hold_call(id, 600, vec![Line::best(1)]);
         let bearer = Bearer::new(key).expect("a key is text");
         let sales = Sales::new(InterceptedService::new(self.channel().await, bearer));
         let done = unary::send(sales, self.event, id, &call).await;

@@ -7,6 +7,7 @@ use tools::load::call::Id;
 use tools::load::{Answer, Call, Client, Line};
 
 use crate::edge::node::Node;
+use crate::support::partner::{confirm_call, hold_call};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -21,18 +22,8 @@ async fn an_operator_cancels_an_order_and_lets_a_hold_go() {
     let (client, mut keys) = (client.expect("an address"), node.keys(11));
     let (free, ..) = node.counts();
     let (sold, held, order) = (keys.make(), keys.make(), keys.make());
-    let place = |hold| Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer: hold,
-        ttl_s: 0,
-        lines: vec![Line::best(2)],
-    };
-    let confirm = Call::ConfirmHold {
-        hold: sold,
-        order,
-        payment: "paid".into(),
-    };
+    let place = |hold| hold_call(hold, 0, vec![Line::best(2)]);
+    let confirm = confirm_call(sold, order, "paid".into());
     for call in [place(sold), place(held), confirm] {
         let answer = client.call(node.event, keys.make(), call, LIMIT).await;
         assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");
@@ -111,11 +102,7 @@ async fn an_operator_reads_and_names_seats_as_the_plan_prints_them() {
         ttl_s: 0,
         lines: vec![Line::best(2)],
     };
-    let confirm = Call::ConfirmHold {
-        hold,
-        order,
-        payment: "cash".into(),
-    };
+    let confirm = confirm_call(hold, order, "cash".into());
     for call in [place, confirm] {
         let answer = client.call(node.event, keys.make(), call, LIMIT).await;
         assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");

@@ -11,6 +11,7 @@ use tools::load::packed::{Head, Writer};
 
 use crate::edge::ask::{Ending, Session, nested};
 use crate::edge::node::Node;
+use crate::support::partner::{hold_call, new_runtime};
 
 const SEED: u64 = 10;
 /// The smallest a sale's queue may be.
@@ -35,20 +36,14 @@ fn small_queue() -> Node {
 }
 
 fn hold(key: Id) -> Call {
-    Call::PlaceHold {
-        pass: String::new(),
-        hold: key,
-        buyer: key,
-        ttl_s: 600,
-        lines: vec![Line::best(1)],
-    }
+    hold_call(key, 600, vec![Line::best(1)])
 }
 
 #[test]
 fn a_flood_in_one_message_is_refused_with_a_delay_in_both_forms() {
     const FLOOD: usize = QUEUE + 1;
     let node = small_queue();
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let channel = node.channel().await;
         let mut session = Session::open(&node, channel).await.expect("opens");
@@ -105,7 +100,7 @@ fn at_ten_times_the_load_goodput_holds() {
 fn sell_under_overload() -> (f64, f64) {
     let node = small_queue();
     eprintln!("seed {SEED}");
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         // As much as keeps the node busy, and ten times as much, which its queue cannot hold; in
         // turn, and more often while other processes are in the way. The best of each counts.
         let calm = QUEUE / 2;
@@ -287,11 +282,4 @@ async fn sell_on(
             }
         }
     }
-}
-
-fn runtime() -> tokio::runtime::Runtime {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime")
 }

@@ -19,6 +19,7 @@ use tools::load::connect::MachineClock;
 
 use crate::edge::ask::{Ending, FORMS, Form, Partner, Session};
 use crate::edge::node::{Node, id_at};
+use crate::support::partner::{confirm_call, hold_call, new_runtime};
 
 const SEED: u64 = 7;
 
@@ -115,19 +116,13 @@ fn bad_holds(node: &Node) -> Vec<Bad> {
 }
 
 fn place(hold: Id, lines: Vec<Line>) -> Call {
-    Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer: hold,
-        ttl_s: 60,
-        lines,
-    }
+    hold_call(hold, 60, lines)
 }
 
 #[test]
 fn bad_input_is_refused_by_name_in_every_form() {
     let mut node = Node::start(|_| {});
-    let runtime = runtime();
+    let runtime = new_runtime();
     runtime.block_on(async {
         node.look_round().await;
         let mut keys = node.keys(SEED);
@@ -182,11 +177,7 @@ async fn unknown_things(
         ),
         (
             node.event,
-            Call::ConfirmHold {
-                hold: nothing,
-                order: nothing,
-                payment,
-            },
+            confirm_call(nothing, nothing, payment),
             "UNKNOWN_HOLD",
         ),
         (
@@ -238,7 +229,7 @@ async fn bad_keys(node: &Node, partner: &mut Partner, form: Form, key: &mut impl
 #[test]
 fn what_cannot_be_read_ends_its_own_stream_only() {
     let node = Node::start(|config| config.partner.message_kib = 16);
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let channel = partner.channel.clone();
@@ -317,7 +308,7 @@ async fn raw(node: &Node, channel: &Channel, method: &str) -> Status {
 #[test]
 fn a_deadline_already_past_is_not_tried() {
     let node = Node::start(|_| {});
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let before = node.counts();
@@ -366,7 +357,7 @@ fn a_deadline_already_past_is_not_tried() {
 #[test]
 fn without_a_valid_key_no_service_answers() {
     let node = Node::start(|_| {});
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let channel = node.channel().await;
         let wrong = "Bearer onsale_01010101_00000000000000000000000000000000";
         for (key, reason) in [
@@ -465,7 +456,7 @@ fn a_partner_over_its_quota_is_refused_in_every_form() {
     const QUOTA: u16 = 6;
     let node = Node::start(|_| {});
     node.cap_channel(QUOTA.into());
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         let key = keys.make();
@@ -487,7 +478,7 @@ fn a_partner_over_its_quota_is_refused_in_every_form() {
 fn a_partner_over_its_rate_is_told_when_to_come_back_in_every_form() {
     // One call in the blink of an eye, and a second for the next.
     let node = Node::start(|config| config.partner.calls_per_s = 1);
-    runtime().block_on(async {
+    new_runtime().block_on(async {
         let mut keys = node.keys(SEED);
         let mut partner = Partner::connect(&node).await;
         for form in FORMS {
@@ -512,11 +503,4 @@ fn a_partner_over_its_rate_is_told_when_to_come_back_in_every_form() {
             assert!(delay <= Duration::from_secs(1), "{delay:?}");
         }
     });
-}
-
-fn runtime() -> tokio::runtime::Runtime {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime")
 }

@@ -16,6 +16,7 @@ use tonic_types::StatusExt as _;
 use tools::local::provider::{self, Provider};
 
 use super::node::Node;
+use crate::support::nodes::new_event;
 
 /// Applies the example with one change.
 fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
@@ -288,14 +289,12 @@ async fn one_payment_buys_a_season_and_each_part_goes_back_through_the_provider(
         let refused = seasons.start_season_payment(pay(totals)).await;
         assert_eq!(refusal(refused).0, "BAD_REQUEST");
     }
-    let real = node.api().create_event(&tools::local::api::NewEvent {
-        name: "No trial",
-        venue: "The playhouse",
-        test_mode: false,
-        hold_ttl_s: 900,
-        plan: include_bytes!("../../../config/plans/theatre.json"),
-        dedupe: false,
-    });
+    let real = node.api().create_event(&new_event(
+        "No trial",
+        "The playhouse",
+        900,
+        include_bytes!("../../../config/plans/theatre.json"),
+    ));
     let mut mixed = pay(&[6_000; 4]);
     mixed.other_event_ids[0] = real.expect("is made").event_id;
     let refused = seasons.start_season_payment(mixed).await;

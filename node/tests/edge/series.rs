@@ -12,14 +12,16 @@ use proto::channel::v1::JoinManyRequest;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic_prost::ProstCodec;
-use tools::load::call::{Call, Line};
+use tools::load::call::Line;
 use tools::load::packed::{Head, Writer};
 use tools::load::venue;
-use tools::local::api::{self, NewEvent};
+use tools::local::api;
 
 use crate::edge::ask::Session;
 use crate::edge::metrics::{SERIES_MAX, lint, read};
 use crate::edge::node::Node;
+use crate::support::nodes::new_event;
+use crate::support::partner::hold_call;
 
 /// Methods, paths, names of browsers and keys nobody has.
 const HTTP_CALLS: usize = 60_000;
@@ -116,13 +118,7 @@ async fn hold(node: &Node) {
             quantity: 1,
         };
         let key = keys.make();
-        let call = Call::PlaceHold {
-            pass: String::new(),
-            hold: key,
-            buyer: key,
-            ttl_s: 0,
-            lines: vec![line],
-        };
+        let call = hold_call(key, 0, vec![line]);
         let call_id = number as u32;
         writer.call(
             Head {
@@ -146,14 +142,7 @@ async fn open(node: &Node) -> u64 {
         let name = format!("Event {number}");
         let seats = [50, 100, 1_000][number as usize % 3];
         let plan = venue::plan(&name, 1 + number % 7, seats);
-        let new = NewEvent {
-            name: &name,
-            venue: &name,
-            test_mode: false,
-            hold_ttl_s: 60,
-            plan: &plan,
-            dedupe: false,
-        };
+        let new = new_event(&name, &name, 60, &plan);
         last = node.api().create_event(&new).expect("is made").event_id;
     }
     last

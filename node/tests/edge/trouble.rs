@@ -7,9 +7,10 @@ use proto::channel::v1::JoinManyRequest;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use serde_json::Value;
 use tools::load::venue;
-use tools::local::api::{NewEvent, moment_in};
+use tools::local::api::moment_in;
 
 use crate::edge::node::Node;
+use crate::support::nodes::new_event;
 
 const LIMIT: Duration = Duration::from_secs(30);
 const VISITORS: u128 = 50;
@@ -34,19 +35,13 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
     let node = Node::start(|_| {});
     assert_eq!(troubled(&node), Vec::<Value>::new());
     // A room comes before the sale is open.
-    let new = NewEvent {
-        name: "Drawn",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 60,
-        plan: &venue::plan("Drawn", 1, 1_000),
-        dedupe: false,
-    };
+    let plan = venue::plan("Drawn", 1, 1_000);
+    let new = new_event("Drawn", "Hall", 60, &plan);
     let event_id = node.api().create_event(&new).expect("is made").event_id;
     let event = event_id.to_string();
     let (lobby, opening) = (
         moment_in(Duration::ZERO),
-        moment_in(crate::nodes::FAR_AHEAD),
+        moment_in(crate::support::nodes::FAR_AHEAD),
     );
     let armed = node.ctl(&[
         "queue",
@@ -70,7 +65,7 @@ async fn a_room_that_waits_for_its_beacon_is_told_of_and_named() {
         ..JoinManyRequest::default()
     });
     admission.join_many(asked).await.expect("they come");
-    crate::nodes::close_lobby(&node.api(), event_id);
+    crate::support::nodes::close_lobby(&node.api(), event_id);
 
     until("it is told of", || {
         node.metric("onsale_queue_held_up_rooms") == 1.0

@@ -11,6 +11,7 @@ use onsale_api::timestamp;
 use toml::{Table, Value};
 
 use super::page;
+use crate::support::program::ONSALE;
 
 const PROBE: &str = "no_such_key";
 
@@ -23,7 +24,7 @@ const OLDER_NAMES: [&str; 3] = [
 
 #[test]
 fn price_list_reference_has_every_key() {
-    assert_complete(&["reference/price-lists", "how-to/prices"], read_prices);
+    assert_complete(&["reference/price-lists", "organiser/prices"], read_prices);
 }
 
 #[test]
@@ -60,9 +61,9 @@ fn policy_reference_has_every_key() {
     };
     let pages = [
         "reference/event-policy",
-        "how-to/ticket-types",
-        "how-to/refunds",
-        "how-to/offline-box-office",
+        "organiser/ticket-types",
+        "organiser/refunds",
+        "box-office/offline-box-office",
     ];
     assert_complete(&pages, |text| {
         let policy = prices::policy::read(text, &known, timestamp::read);
@@ -89,7 +90,7 @@ fn event_file_reference_has_every_key() {
     let missing_plan = events.join("../plans/theatre.json").display().to_string();
     assert_complete(&["reference/event-files"], |text| {
         std::fs::write(&file, text).unwrap();
-        let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
+        let output = Command::new(ONSALE)
             .args(["ctl", "events", "apply"])
             .arg(&file)
             .output()

@@ -1,13 +1,13 @@
 //! Compares the walk's own books with everything that the node and the provider report.
 
 use std::collections::BTreeMap;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::Walk;
-use super::site::{EVENT_NAME, PROGRAM, decimal, eventually};
+use super::site::{EVENT_NAME, decimal, eventually};
+use crate::support::program::{as_operator, output_of};
 
 /// What the sandbox provider charges for a dispute.
 const DISPUTE_FEE: i64 = 2_000;
@@ -206,17 +206,8 @@ impl Walk<'_> {
         let (local, [first, second]) = (&self.site.local, self.events);
         let file = local.folder().join("statement.csv");
         std::fs::write(&file, self.site.provider.statement_file().unwrap()).unwrap();
-        let output = Command::new(PROGRAM)
-            .args(["ctl", "money", "reconcile", &format!("{first},{second}")])
-            .arg(file)
-            .env(
-                "ONSALE_URL",
-                format!("http://{}", local.nodes()[0].http_address),
-            )
-            .env("ONSALE_KEY", local.operator_key())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{output:?}");
+        let arguments = format!("ctl money reconcile {first},{second}");
+        output_of(as_operator(local, 0, &arguments).arg(file)).unwrap();
     }
 
     /// Cancels both events, refunds what was kept and pays all debts. Then nobody may have gained or lost anything.

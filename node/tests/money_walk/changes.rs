@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::site::eventually;
 use super::{Order, Walk};
+use crate::support::partner::rpc;
 
 /// The quote must predict the refund, or the refusal.
 pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {

@@ -10,6 +10,7 @@ use tools::local::provider::submit;
 
 use super::site::decimal;
 use super::{Order, Walk};
+use crate::support::partner::rpc;
 
 /// Adults, children and infants, on both sides of the discounts' thresholds.
 const PARTIES: [[u32; 3]; 8] = [

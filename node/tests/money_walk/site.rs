@@ -16,29 +16,10 @@ use tools::local::provider::{Provider, Running, press};
 
 use super::Order;
 use crate::admin::ask::Asked;
+use crate::support::partner::rpc;
+use crate::support::program::ONSALE;
 
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 pub const EVENT_NAME: &str = "Walk";
-
-pub use pb::after_sale_service_client::AfterSaleServiceClient as AfterSale;
-pub use pb::payments_service_client::PaymentsServiceClient as Payments;
-pub use pb::prices_service_client::PricesServiceClient as Prices;
-pub use pb::sales_service_client::SalesServiceClient as Sales;
-pub use pb::season_service_client::SeasonServiceClient as Seasons;
-pub use pb::tickets_service_client::TicketsServiceClient as Tickets;
-
-/// Calls an rpc as the shop. The error is the reason of the rejection.
-macro_rules! rpc {
-    ($site:expr, $client:ident.$method:ident, $request:expr) => {
-        $site
-            .runtime
-            .block_on($site.shop.call($request, |node, request| async {
-                $crate::money_walk::site::$client::new(node)
-                    .$method(request)
-                    .await
-            }))
-    };
-}
 
 pub struct Site {
     pub local: Local,
@@ -68,8 +49,8 @@ impl Site {
     pub fn start() -> Site {
         let (mut config, provider) = (Config::default(), Provider::new().unwrap());
         provider.configure(&mut config);
-        let local = crate::nodes::start(1, config);
-        let provider = provider.start(Path::new(PROGRAM), &local, 0.0).unwrap();
+        let local = crate::support::nodes::start(1, config);
+        let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
         let [key, _] = ["Shop", "Radio"].map(|name| local.api().partner(name).unwrap().key);
         let runtime = Runtime::new().unwrap();
         let shop = runtime

@@ -18,6 +18,7 @@ use tonic_types::StatusExt as _;
 use super::house::{EVENT, House};
 use super::selling::{best, place};
 use super::session::Session;
+use crate::support::partner::status_reason;
 
 #[tokio::test]
 async fn no_key_no_call() {
@@ -132,14 +133,14 @@ async fn an_oversized_message_is_refused() {
     let mut request = place(&house, best(1));
     request.buyer = vec![0; 8192].into();
     let status = sales.place_hold(house.ask(request)).await.unwrap_err();
-    let told = (status.code(), reason(&status));
+    let told = (status.code(), status_reason(&status));
     assert_eq!(told, (Code::InvalidArgument, "TOO_LARGE".into()));
     let info = status.get_details_error_info().expect("has");
     assert_eq!(info.metadata["bytes_max"], "4096");
     let mut session = Session::open(&house).await;
     session.send(vec![], vec![0; 8192]).await;
     let ended = session.responses.message().await.unwrap_err();
-    let told = (ended.code(), reason(&ended));
+    let told = (ended.code(), status_reason(&ended));
     assert_eq!(told, (Code::InvalidArgument, "TOO_LARGE".into()));
     // The connection goes on.
     sales
@@ -152,7 +153,7 @@ async fn an_oversized_message_is_refused() {
 async fn malformed_protobuf_is_refused() {
     let house = House::open(1, 5).await;
     let status = call(&house, "SalesService/PlaceHold", |_| ()).await;
-    let told = (status.code(), reason(&status));
+    let told = (status.code(), status_reason(&status));
     assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
     assert!(status.message().contains("decode"), "{status:?}");
     // It is the partner's fault, and counted as such.
@@ -164,7 +165,7 @@ async fn malformed_protobuf_is_refused() {
     // No call begins with three bytes.
     session.send(vec![], vec![1, 2, 3]).await;
     let ended = session.responses.message().await.unwrap_err();
-    let told = (ended.code(), reason(&ended));
+    let told = (ended.code(), status_reason(&ended));
     assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
 }
 
@@ -173,14 +174,14 @@ async fn what_nobody_offers_is_refused_by_name() {
     let house = House::open(1, 5).await;
     for method in ["SalesService/SellHold", "OddService/PlaceHold"] {
         let status = call(&house, method, |_| ()).await;
-        let told = (status.code(), reason(&status));
+        let told = (status.code(), status_reason(&status));
         assert_eq!(told, (Code::Unimplemented, "UNKNOWN_METHOD".into()));
     }
     let gzip = |metadata: &mut MetadataMap| {
         metadata.insert("grpc-encoding", "gzip".parse().expect("ASCII"));
     };
     let status = call(&house, "SalesService/PlaceHold", gzip).await;
-    let told = (status.code(), reason(&status));
+    let told = (status.code(), status_reason(&status));
     assert_eq!(told, (Code::Unimplemented, "ENCODING_UNKNOWN".into()));
     assert!(status.message().contains("gzip"), "{status:?}");
 }
@@ -193,15 +194,10 @@ async fn a_deadline_that_is_none_is_refused_by_name() {
     let soon = "soon".parse().expect("ASCII");
     request.metadata_mut().insert("grpc-timeout", soon);
     let status = sales.place_hold(request).await.unwrap_err();
-    let told = (status.code(), reason(&status));
+    let told = (status.code(), status_reason(&status));
     assert_eq!(told, (Code::InvalidArgument, "BAD_REQUEST".into()));
     let bad = status.get_details_bad_request().expect("has BadRequest");
     assert_eq!(bad.field_violations[0].field, "grpc-timeout");
-}
-
-fn reason(status: &Status) -> String {
-    let info = status.get_details_error_info();
-    info.map_or_else(|| format!("none: {status:?}"), |info| info.reason)
 }
 
 /// What becomes of a call whose message is another's: field 1 is a message here and a number there.

@@ -18,6 +18,7 @@ use tonic_types::StatusExt as _;
 use super::house::{EVENT, House};
 use super::prices::{family, priced, with_prices};
 use super::session::Session;
+use crate::support::partner::error_reason;
 
 /// Where buyers can pay at a provider.
 async fn house() -> House {
@@ -36,12 +37,6 @@ async fn house() -> House {
         ..onsale_grpc::Config::default()
     };
     with_prices(House::open_with(config, actors::Config::default(), 2, 50).await).await
-}
-
-fn reason<T: std::fmt::Debug>(refused: Result<T, Status>) -> String {
-    let status = refused.expect_err("is refused");
-    let info = status.get_details_error_info();
-    info.expect("has a reason").reason
 }
 
 async fn hold(house: &House) -> Bytes {
@@ -106,7 +101,7 @@ async fn an_abandoned_payment_leaves_its_hold_to_a_bank_transfer() {
     let foreign = payments
         .abandon_payment(house.ask_as(1, abandon.clone()))
         .await;
-    assert_eq!(reason(foreign), "UNKNOWN_PAYMENT");
+    assert_eq!(error_reason(foreign), "UNKNOWN_PAYMENT");
     let ended = payments
         .abandon_payment(house.ask(abandon))
         .await
@@ -122,7 +117,7 @@ async fn an_abandoned_payment_leaves_its_hold_to_a_bank_transfer() {
         ..start(&house, &hold_id)
     };
     assert_eq!(
-        reason(payments.start_payment(house.ask(transfer())).await),
+        error_reason(payments.start_payment(house.ask(transfer())).await),
         "BANK_TRANSFER_NOT_OFFERED"
     );
     let text = "bank_transfer = { account_holder = 'A', iban = 'GB82WEST12345698765432', pay_within = '1 h' }";
@@ -189,9 +184,9 @@ async fn a_hold_waits_for_its_money_and_becomes_an_order() {
         payment_reference: "paid elsewhere".into(),
     };
     let refused = sales.confirm_hold(house.ask(confirm)).await;
-    assert_eq!(reason(refused), "PAYMENT_OPEN");
+    assert_eq!(error_reason(refused), "PAYMENT_OPEN");
     assert_eq!(
-        reason(stands(&house, 1, &begun.order_id).await),
+        error_reason(stands(&house, 1, &begun.order_id).await),
         "UNKNOWN_PAYMENT"
     );
 

@@ -10,12 +10,13 @@ use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_call::Call;
 use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::*;
-use tonic::{Code, Status};
+use tonic::Code;
 use tonic_types::StatusExt as _;
 
 use super::house::{EVENT, House};
 use super::selling::{best, place};
 use super::session::Session;
+use crate::support::partner::status_reason;
 
 /// Adults at 60.00, children at 30.00, 2.00 a ticket, 10.00 off for friends.
 fn list() -> List {
@@ -89,11 +90,6 @@ pub fn family(house: &House) -> PlaceHoldRequest {
     request
 }
 
-fn reason(status: &Status) -> String {
-    let info = status.get_details_error_info();
-    info.expect("has a reason").reason
-}
-
 #[tokio::test]
 async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
     let house = priced().await;
@@ -140,7 +136,7 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
     let mut next = family(&house);
     next.total_max = Some(shown.total);
     let refused = sales.place_hold(house.ask(next)).await.expect_err("dearer");
-    assert_eq!(reason(&refused), "PRICE_ABOVE_MAXIMUM");
+    assert_eq!(status_reason(&refused), "PRICE_ABOVE_MAXIMUM");
     let info = refused.get_details_error_info().expect("says how much");
     assert_eq!(info.metadata["total"], (shown.total + 1_000).to_string());
 
@@ -195,13 +191,16 @@ async fn an_event_without_prices_and_a_cluster_in_an_upgrade_say_so() {
     let house = House::open(2, 50).await;
     let mut sales = SalesServiceClient::new(house.channel.clone());
     let early = sales.place_hold(house.ask(family(&house))).await;
-    assert_eq!(reason(&early.expect_err("too early")), "UPGRADE_UNFINISHED");
+    assert_eq!(
+        status_reason(&early.expect_err("too early")),
+        "UPGRADE_UNFINISHED"
+    );
 
     house.raise_level();
     let refused = sales.place_hold(house.ask(family(&house))).await;
     let refused = refused.expect_err("names types");
     assert_eq!(
-        (refused.code(), &*reason(&refused)),
+        (refused.code(), &*status_reason(&refused)),
         (Code::FailedPrecondition, "NO_PRICES")
     );
     let mut request = place(&house, best(1));

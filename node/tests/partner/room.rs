@@ -18,7 +18,6 @@ use proto::channel::v1::sales_service_client::SalesServiceClient;
 use proto::channel::v1::session_call::Call;
 use proto::channel::v1::session_result::Result as Outcome;
 use proto::channel::v1::*;
-use tonic::Status;
 use tonic::transport::Channel;
 use tonic_types::StatusExt as _;
 use tools::load::call::Id;
@@ -27,6 +26,7 @@ use tools::load::packed::{Head, Writer};
 use super::house::{House, NOW_MS};
 use super::selling::{best, place};
 use super::session::Session;
+use crate::support::partner::error_reason;
 
 /// An event with a room.
 const NIGHT: u64 = 9;
@@ -85,13 +85,6 @@ fn join(event_id: u64, visitor: u128) -> JoinRequest {
         visitor: bytes(visitor),
         ..JoinRequest::default()
     }
-}
-
-#[track_caller]
-fn reason(refused: Result<tonic::Response<JoinResponse>, Status>) -> String {
-    let status = refused.expect_err("is refused");
-    let details = status.get_error_details();
-    details.error_info().expect("a reason").reason.clone()
 }
 
 async fn places(house: &House, partner: usize, visitors: &[u128]) -> Vec<Place> {
@@ -180,7 +173,7 @@ async fn a_million_joins_for_no_event_leave_nothing_behind() {
     // Not even how often somebody came is kept: that would end in another refusal.
     for _ in 0..500 {
         let refused = client.join(house.ask(join(1 << 40, 1))).await;
-        assert_eq!(reason(refused), "UNKNOWN_EVENT");
+        assert_eq!(error_reason(refused), "UNKNOWN_EVENT");
     }
     let many = JoinManyRequest {
         event_id: 1 << 40,
@@ -261,7 +254,7 @@ async fn a_visitor_who_joins_through_two_partners_is_of_the_first() {
     let owner = usize::from(mine[0].phase() == VisitorPhase::Unknown);
     let mut client = client;
     let refused = client.join(house.ask_as(1 - owner, join(NIGHT, 1))).await;
-    assert_eq!(reason(refused), "VISITOR_OF_ANOTHER_PARTNER");
+    assert_eq!(error_reason(refused), "VISITOR_OF_ANOTHER_PARTNER");
     let again = client.join(house.ask_as(owner, join(NIGHT, 1))).await;
     again.expect("is there already");
 }
@@ -328,7 +321,7 @@ async fn who_waits_is_told_when_the_opening_is_moved() {
     let kept = |(before, after): (&Place, &Place)| after.number == before.number;
     assert!(before.iter().zip(&after).all(kept));
     let early = client.join(house.ask(join(NIGHT, 99))).await;
-    assert_eq!(reason(early), "LOBBY_NOT_OPEN");
+    assert_eq!(error_reason(early), "LOBBY_NOT_OPEN");
 }
 
 #[tokio::test]
@@ -361,7 +354,7 @@ async fn all_who_wait_are_told_when_the_event_is_cancelled() {
             .all(|place| place.phase() == VisitorPhase::Closed)
     );
     let late = client.join(house.ask(join(NIGHT, 99))).await;
-    assert_eq!(reason(late), "NOT_ON_SALE");
+    assert_eq!(error_reason(late), "NOT_ON_SALE");
 }
 
 fn signer() -> SigningKey {
@@ -394,9 +387,9 @@ async fn where_tokens_are_needed_nobody_joins_without_one() {
         ..join(NIGHT, visitor)
     };
     let without = client.join(house.ask(join(NIGHT, 1))).await;
-    assert_eq!(reason(without), "PASS_INVALID");
+    assert_eq!(error_reason(without), "PASS_INVALID");
     let anothers = client.join(house.ask(with(1, token(2)))).await;
-    assert_eq!(reason(anothers), "PASS_INVALID");
+    assert_eq!(error_reason(anothers), "PASS_INVALID");
     let joined = client.join(house.ask(with(1, token(1)))).await;
     joined.expect("has a token");
 
@@ -499,7 +492,7 @@ async fn a_token_to_join_is_no_pass_and_a_pass_is_no_token_to_join() {
         ..join(NIGHT, 1)
     };
     let refused = client.join(house.ask(shown)).await;
-    assert_eq!(reason(refused), "PASS_INVALID");
+    assert_eq!(error_reason(refused), "PASS_INVALID");
     let plain = client.join(house.ask(join(NIGHT, 1))).await;
     plain.expect("the room here asks for nothing");
 }

@@ -6,10 +6,10 @@ use proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use proto::channel::v1::*;
 use tonic::Status;
 use tonic::transport::Channel;
-use tonic_types::StatusExt as _;
 
 use super::house::{EVENT, House};
 use super::prices::{family, priced};
+use crate::support::partner::error_reason;
 
 async fn pay(house: &House) -> Bytes {
     let mut sales = SalesServiceClient::new(house.channel.clone());
@@ -41,14 +41,6 @@ async fn tickets(
     told.map(|told| told.into_inner().tickets)
 }
 
-fn reason(refused: Result<Vec<Ticket>, Status>) -> String {
-    let status = refused.expect_err("is refused");
-    status
-        .get_details_error_info()
-        .expect("has a reason")
-        .reason
-}
-
 #[tokio::test]
 async fn tickets_are_neither_shown_nor_denied_without_proof_of_leadership() {
     let house = priced().await;
@@ -59,7 +51,7 @@ async fn tickets_are_neither_shown_nor_denied_without_proof_of_leadership() {
     // Another leader may have cancelled the first order, and confirmed the second.
     for order in [order, house.key()] {
         assert_eq!(
-            reason(tickets(&house, 0, &mut client, &order).await),
+            error_reason(tickets(&house, 0, &mut client, &order).await),
             "NO_LEADER"
         );
     }
@@ -115,7 +107,7 @@ async fn each_place_of_a_paid_order_has_a_ticket_of_its_own() {
     );
 
     let theirs = tickets(&house, 1, &mut client, &order).await;
-    assert_eq!(reason(theirs), "ORDER_OF_ANOTHER_PARTNER");
+    assert_eq!(error_reason(theirs), "ORDER_OF_ANOTHER_PARTNER");
     let cancel = CancelOrderRequest {
         event_id: EVENT,
         idempotency_key: house.key(),
@@ -124,7 +116,7 @@ async fn each_place_of_a_paid_order_has_a_ticket_of_its_own() {
     let mut sales = SalesServiceClient::new(house.channel.clone());
     sales.cancel_order(house.ask(cancel)).await.expect("theirs");
     let gone = tickets(&house, 0, &mut client, &order).await;
-    assert_eq!(reason(gone), "ORDER_CANCELLED");
+    assert_eq!(error_reason(gone), "ORDER_CANCELLED");
 }
 
 /// However often it is sent, one order comes of it; and what cannot be had holds no seats.

@@ -10,12 +10,12 @@ use proto::channel::v1::{JoinManyRequest, Payment};
 use serde_json::json;
 use tools::local::api::moment_in;
 
-use crate::nodes::{FAR_AHEAD, close_lobby};
 use crate::providers::browser;
 use crate::providers::limits::PER_ENDPOINT;
 use crate::providers::stage::until;
 use crate::providers::twins::stripe;
 use crate::providers::venue::Venue;
+use crate::support::nodes::{FAR_AHEAD, close_lobby};
 
 /// Buyers open their links at even intervals, and each must reach the provider. Returns their sorted waiting times.
 fn arrive(venue: &Venue, buyers: &[Payment], gap: Duration) -> Vec<Duration> {

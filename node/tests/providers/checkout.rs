@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::{Arc, LazyLock, Mutex};
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale::config::Config;
 use payments::account::Begun;
 use payments::account::wire::Message;
@@ -18,9 +18,9 @@ use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use serde_json::{Value, json};
 use tools::load::call::Id;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
+use tools::load::connect::{Bearer, Tcp};
 use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::load::{Answer, Client, Line, Payments};
 use tools::local::Local;
 use tools::local::api::NewEvent;
 
@@ -28,8 +28,10 @@ use crate::providers::browser::{self, next};
 use crate::providers::server::{Fault, Reply};
 use crate::providers::stage::{PATIENCE, Stage, until};
 use crate::providers::twins::{FRONT, SECRET, State};
+use crate::support::nodes::new_event;
+use crate::support::partner::{hold_call, new_keys};
+use crate::support::program::{ONSALE, as_operator, stdout_of};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_onsale");
 const NAMES: [&str; 6] = [
     "sandbox",
     "stripe",
@@ -58,27 +60,27 @@ impl House {
         let stages: BTreeMap<_, _> = NAMES.map(|name| (name, Stage::new(name))).into();
         let mut base = Config::default();
         base.payment.providers = stages.values().map(|stage| stage.config.clone()).collect();
-        let local = crate::nodes::start(1, base);
+        let local = crate::support::nodes::start(1, base);
         let api = local.api();
         let event = api.create_event(&NewEvent {
-            name: "Paid everywhere",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 600,
-            plan: include_bytes!("../plans/hall.json"),
             dedupe: true,
+            ..new_event(
+                "Paid everywhere",
+                "Hall",
+                600,
+                include_bytes!("../plans/hall.json"),
+            )
         });
         let event = event.unwrap().event_id;
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
         let partner_key = api.partner("A shop").unwrap().key;
         House {
             local,
             stages,
             event,
             partner_key,
-            keys: Mutex::new(Keys::new(7, &wall)),
+            keys: Mutex::new(new_keys(7)),
         }
     }
 
@@ -103,13 +105,7 @@ impl House {
     /// Holds places and starts their payment.
     async fn start_for(&self, places: u16, provider: &str) -> Payment {
         let ((net, nodes, bearer), hold) = (self.partner(), self.key());
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![Line::best(places)],
-        };
+        let place = hold_call(hold, 0, vec![Line::best(places)]);
         let held = Client::unary(&net, &nodes, bearer)
             .unwrap()
             .call(self.event, hold, place, PATIENCE)
@@ -179,17 +175,7 @@ impl House {
     }
 
     fn run(&self, stage: &Stage, words: &str) -> String {
-        let mut program = Command::new(PROGRAM);
-        program
-            .args(words.split(' '))
-            .current_dir(stage.folder.path());
-        let output = program
-            .env("ONSALE_URL", self.url())
-            .env("ONSALE_KEY", self.local.operator_key())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{words}: {output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        stdout_of(as_operator(&self.local, 0, words).current_dir(stage.folder.path())).expect(words)
     }
 }
 
@@ -406,7 +392,7 @@ fn a_partial_refund_reaches_unionpay_with_a_time_of_the_log() {
 fn try_provider_names_the_step_that_fails() {
     let stage = Stage::new("stripe");
     stage.server.books().fault = Some((1, Fault::Busy(401, 0)));
-    let mut program = Command::new(PROGRAM);
+    let mut program = Command::new(ONSALE);
     program
         .args(["try-provider", "stripe", "--currency=EUR", "--config"])
         .arg(config_file(&stage));

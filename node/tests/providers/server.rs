@@ -1,10 +1,11 @@
 //! An HTTP server on the loopback interface that puts a twin behind faults.
 
-use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io;
+use std::net::TcpStream;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use mocks::http;
+pub use mocks::http::Request;
 use payments::account::wire::Message;
 use serde_json::Value;
 
@@ -26,13 +27,6 @@ pub enum Fault {
     Busy(u16, u32),
 }
 
-pub struct Request {
-    pub method: String,
-    /// The path with the query.
-    pub target: String,
-    pub message: Message,
-}
-
 pub struct Reply {
     pub status: u16,
     pub message: Message,
@@ -48,7 +42,7 @@ pub struct Server {
 impl Server {
     /// Starts to serve until the process ends.
     pub fn start(twin: impl FnOnce(&str) -> Arc<dyn Twin>) -> Server {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let listener = mocks::listen();
         let api = format!("http://{}", listener.local_addr().unwrap());
         let server = Server {
             twin: twin(&api),
@@ -56,12 +50,7 @@ impl Server {
             books: Arc::new(Mutex::new(Books::new(api))),
         };
         let serving = server.clone();
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
-                let serving = serving.clone();
-                std::thread::spawn(move || serving.serve(stream));
-            }
-        });
+        mocks::Server::start(listener, move |stream| serving.serve(stream)).detach();
         server
     }
 
@@ -69,8 +58,8 @@ impl Server {
         self.books.lock().unwrap()
     }
 
-    fn serve(&self, mut stream: TcpStream) -> Option<()> {
-        let request = read(&stream)?;
+    fn serve(&self, stream: &TcpStream) -> io::Result<()> {
+        let request = Request::read(stream)?;
         let is_allowed = !request.header(BUYER).is_empty() || self.limits.admit(&request);
         let mut books = self.books();
         let mut fault = None;
@@ -92,82 +81,28 @@ impl Server {
         crate::providers::transcript::record(&books, &request, &reply);
         drop(books);
         match fault {
-            Some(Fault::Lost) => return None,
-            Some(Fault::Silent) => return stream.read(&mut [0]).ok().map(drop),
+            Some(Fault::Lost) => return Ok(()),
+            Some(Fault::Silent) => return http::stall(stream),
             Some(Fault::BadGateway) => reply = Reply::text(502, "<h1>Bad Gateway</h1>"),
             _ => {}
         }
         let Message { headers, body } = reply.message;
         let headers: String = headers
             .iter()
-            .map(|(name, value)| format!("{name}: {value}\r\n"))
+            .map(|(name, value)| format!("\r\n{name}: {value}"))
             .collect();
-        let (status, length) = (reply.status, body.len());
-        let head = format!(
-            "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n{headers}\r\n"
-        );
-        stream.write_all(&[head.as_bytes(), &body].concat()).ok()
+        let head = format!("{} -\r\nconnection: close{headers}", reply.status);
+        http::respond_with(stream, &head, body)
     }
 }
 
-fn read(stream: &TcpStream) -> Option<Request> {
-    let mut reader = BufReader::new(stream);
-    let mut lines = (&mut reader).lines().map_while(Result::ok);
-    let first = lines.next()?;
-    let headers = lines.map_while(|line| {
-        let (name, value) = line.split_once(':')?;
-        Some((name.to_owned(), value.trim().to_owned()))
-    });
-    let mut message = Message {
+/// Copies a request's headers and body.
+pub fn message_of(request: &Request) -> Message {
+    let headers = request.headers();
+    let headers = headers.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    Message {
         headers: headers.collect(),
-        body: Vec::new(),
-    };
-    message.body = vec![0; message.header("content-length").parse().unwrap_or(0)];
-    reader.read_exact(&mut message.body).ok()?;
-    let mut words = first.split(' ').map(str::to_owned);
-    Some(Request {
-        method: words.next()?,
-        target: words.next()?,
-        message,
-    })
-}
-
-impl Request {
-    pub fn path(&self) -> &str {
-        self.target.split('?').next().unwrap()
-    }
-
-    /// Returns the method and then the segments of the path.
-    pub fn route(&self) -> Vec<&str> {
-        [self.method.as_str()]
-            .into_iter()
-            .chain(self.path().split('/').skip(1))
-            .collect()
-    }
-
-    pub fn header(&self, name: &str) -> &str {
-        self.message.header(name)
-    }
-
-    pub fn text(&self) -> &str {
-        str::from_utf8(&self.message.body).unwrap()
-    }
-
-    pub fn json(&self) -> Value {
-        serde_json::from_str(self.text()).unwrap_or_default()
-    }
-
-    /// Returns the fields of the query and of a form together.
-    pub fn fields(&self) -> BTreeMap<String, String> {
-        let query = self.target.split_once('?').map_or("", |(_, query)| query);
-        let is_form = self
-            .header("content-type")
-            .starts_with("application/x-www-form-urlencoded");
-        serde_urlencoded::from_str(&format!(
-            "{query}&{}",
-            if is_form { self.text() } else { "" }
-        ))
-        .unwrap()
+        body: request.body.clone(),
     }
 }
 

@@ -9,7 +9,7 @@ use payments::account::wire::Message;
 use serde_json::{Value, json};
 
 use crate::providers::keys::{MERCHANT, PROVIDER};
-use crate::providers::server::{Reply, Request};
+use crate::providers::server::{Reply, Request, message_of};
 use crate::providers::twins::Books;
 
 static FILE: LazyLock<Option<Mutex<File>>> = LazyLock::new(|| {
@@ -34,7 +34,7 @@ pub fn record(books: &Books, request: &Request, reply: &Reply) {
     let exchange = json!({
         "method": request.method,
         "target": request.target,
-        "request": message(&request.message),
+        "request": message(&message_of(request)),
         "status": reply.status,
         "response": message(&reply.message),
         "webhook": books.news.last().map(message),

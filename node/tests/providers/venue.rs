@@ -4,21 +4,23 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use futures::StreamExt as _;
 use onsale::config::Config;
 use payments::account::wire::Message;
 use proto::channel::v1::Payment;
 use serde_json::Value;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
+use tools::load::connect::{Bearer, Tcp};
 use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::load::{Answer, Client, Line, Payments};
 use tools::local::Local;
 
 use crate::providers::browser;
 use crate::providers::server::Reply;
 use crate::providers::stage::{PATIENCE, Stage, until};
 use crate::providers::twins::FRONT;
+use crate::support::partner::{hold_call, new_keys};
+use crate::support::program::ONSALE;
 
 const PLAN: &str = "name = 'Hall'\n[[section]]\nname = 'Floor'\nplaces = 20000\n";
 const PRICES: &str = "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFloor = 25\n";
@@ -38,14 +40,14 @@ impl Venue {
         let (stage, mut config) = (Stage::new(provider), Config::default());
         config.payment.providers = vec![stage.config.clone()];
         std::fs::write(stage.folder.path().join("plan.toml"), PLAN).unwrap();
-        let local = crate::nodes::start(nodes, config);
-        let (api, wall): (_, Arc<dyn WallClock>) = (local.api(), Arc::new(MachineClock));
+        let local = crate::support::nodes::start(nodes, config);
+        let api = local.api();
         let mut venue = Venue {
             local,
             stage,
             events: Vec::new(),
             partner_key: api.partner("A shop").unwrap().key,
-            keys: Mutex::new(Keys::new(7, &wall)),
+            keys: Mutex::new(new_keys(7)),
             visits: AtomicUsize::new(0),
         };
         for node in 1..=nodes as u64 {
@@ -72,7 +74,7 @@ impl Venue {
     }
 
     pub fn ctl(&self, words: &str) -> Vec<u8> {
-        let output = Command::new(env!("CARGO_BIN_EXE_onsale"))
+        let output = Command::new(ONSALE)
             .arg("ctl")
             .args(words.split(' '))
             .current_dir(self.stage.folder.path())
@@ -106,13 +108,7 @@ impl Venue {
                         section: 0,
                         quantity: 1,
                     }];
-                    let place = Call::PlaceHold {
-                        pass: String::new(),
-                        hold,
-                        buyer: hold,
-                        ttl_s: 0,
-                        lines,
-                    };
+                    let place = hold_call(hold, 0, lines);
                     let held = sales.call(event, hold, place, PATIENCE).await;
                     assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
                     payments

@@ -6,7 +6,8 @@ use std::time::Instant;
 use super::player::{LIMIT, Player, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use super::step::{Answered, Step};
-use super::{ONSALE, metrics, shape};
+use super::{metrics, shape};
+use crate::support::program::ONSALE;
 
 /// Each broken step waits for `LIMIT`, so the replay stops after a few.
 const BROKEN_STEPS_MAX: usize = 3;

@@ -8,8 +8,8 @@ use onsale::config::Config;
 use toml::Value;
 use tools::local::{Local, ports};
 
-use super::ONSALE;
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
+use crate::support::program::ONSALE;
 
 #[test]
 fn configurations_of_de4af26_start() {

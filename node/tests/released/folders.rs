@@ -14,13 +14,14 @@ use tools::load::{Call, Line, Run};
 use tools::local::{Local, Node};
 
 use super::ask::Caller;
+use super::calls;
 use super::evening::{PIT, STALLS};
 use super::opened::Opened;
 use super::pack::unpacked;
 use super::player::{LIMIT, Player, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use super::shop::{self, Shop};
-use super::{ONSALE, calls};
+use crate::support::program::{ONSALE, as_operator};
 
 /// The recording whose node wrote `backup.tar.zst`.
 pub const BACKED_UP: &str = "one-node-snapshots";
@@ -267,16 +268,14 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
         std::fs::write(directory.path().join(name), text).unwrap();
     }
     let apply = || {
-        let output = Command::new(ONSALE)
-            .args(["ctl", "--json", "events", "apply", "season.toml", "--yes"])
-            .env(
-                "ONSALE_URL",
-                format!("http://{}", opened.local().nodes()[0].http_address),
-            )
-            .env("ONSALE_KEY", opened.local().operator_key())
-            .current_dir(directory.path())
-            .output()
-            .unwrap();
+        let output = as_operator(
+            opened.local(),
+            0,
+            "ctl --json events apply season.toml --yes",
+        )
+        .current_dir(directory.path())
+        .output()
+        .unwrap();
         let warnings = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{warnings}");
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -13,11 +13,12 @@ use tempfile::TempDir;
 use tools::local::Local;
 
 use super::ask::Caller;
+use super::pack;
 use super::player::{LIMIT, Player, back_off};
 use super::release::Release;
 use super::services::Services;
 use super::step::Step;
-use super::{ONSALE, pack};
+use crate::support::program::ONSALE;
 
 pub struct Opened {
     /// Has the nodes, and the names and cookies of the script that made the data.

@@ -1,21 +1,21 @@
 //! Plays the steps of a script against real nodes, as the programs of operators and partners would.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use cluster::components::WallClock as _;
+use mocks::smtp::Smtp;
 use onsale::config::Config;
 use onsale::evidence::hex;
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::{Call, Line};
+use tools::local::Local;
 use tools::local::api::moment_in;
 use tools::local::provider::{Running, press};
-use tools::local::{Local, Profile, Settings};
 
 use super::ask::{Caller, FORM, JSON};
 use super::browser::Browser;
@@ -25,7 +25,7 @@ use super::rpc::Partner;
 use super::services::Services;
 use super::shop::Shop;
 use super::step::{Answered, Step};
-use crate::smtp::Smtp;
+use crate::support::nodes::start_program;
 
 /// What happens by itself has happened within this.
 pub const LIMIT: Duration = Duration::from_secs(60);
@@ -54,7 +54,7 @@ impl Player {
     /// Starts a node of its own.
     pub fn start(release: Release, program: &Path) -> Player {
         let directory = tempfile::tempdir().expect("a directory");
-        let services = Services::start(TcpListener::bind("127.0.0.1:0").expect("a port is free"));
+        let services = Services::start(mocks::listen());
         let mut base = Config::default();
         services.configure(&mut base, &directory.path().join("backup"));
         // Else the second node could not be drained again.
@@ -64,14 +64,7 @@ impl Player {
         base.node.background_niceness = 0;
         base.sale.move_pause_max_ms = 20_000;
         base.sale.move_keep_s = 1;
-        let local = Local::start(Settings {
-            executable: program.to_owned(),
-            nodes: 1,
-            profile: Profile::Default,
-            data: None,
-            base,
-        });
-        let local = local.expect("a node starts");
+        let local = start_program(program, 1, base);
         Player::new(release, program, local, services, directory)
     }
 
@@ -280,8 +273,8 @@ impl Player {
             "plan_file" => json!(self.release.path("plan.json")),
             "logo_file" => json!(self.release.path("logo.png")),
             "evidence_file" => json!("evidence.json"),
-            "mock_url" => json!(format!("http://{}", self.services.receiver)),
-            "mock_port" => json!(self.services.receiver.port()),
+            "mock_url" => json!(format!("http://{}", self.services.receiver.address)),
+            "mock_port" => json!(self.services.receiver.address.port()),
             "mail_server" => Smtp::start().settings(),
             "uuid" => uuid().into(),
             "now_ms" => MachineClock.now_ms().into(),

@@ -16,6 +16,7 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tools::load::Counter;
 
 use super::release::Release;
+use crate::support::partner::new_runtime;
 
 const PACKAGE: &str = "onsale.channel.v1";
 
@@ -93,12 +94,9 @@ impl Partner {
                 messages.insert(name, message.fields);
             }
         }
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build();
         Partner {
             messages,
-            runtime: runtime.expect("a runtime"),
+            runtime: new_runtime(),
         }
     }
 

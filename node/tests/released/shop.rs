@@ -14,6 +14,8 @@ use tools::load::connect::{Bearer, MachineClock, Tcp};
 use tools::load::keys::Keys;
 use tools::load::{Answer, Call, Client, Line, Run, Visitors};
 
+use crate::support::partner::confirm_call;
+
 const LIMIT: Duration = Duration::from_secs(60);
 
 pub struct Shop {
@@ -80,12 +82,7 @@ impl Shop {
     pub async fn buy(&mut self, event: u64, who: (Id, &str), line: Line) -> Decided<Bought> {
         let (hold, seats) = self.hold(event, who, line).await?;
         let order = self.id();
-        let payment = "card".to_owned();
-        let confirm = Call::ConfirmHold {
-            hold,
-            order,
-            payment,
-        };
+        let confirm = confirm_call(hold, order, "card".to_owned());
         self.act(event, confirm).await?;
         Ok(Bought { order, seats })
     }

@@ -9,9 +9,10 @@ use cluster::components::WallClock as _;
 use tempfile::TempDir;
 use tools::load::connect::MachineClock;
 
+use super::calls;
 use super::opened::Opened;
 use super::release::{D47903F1, Release};
-use super::{ONSALE, calls};
+use crate::support::program::ONSALE;
 
 /// 2098-12-01 12:00 UTC, five months before the recorded events.
 pub const RECORDED_AT_S: u64 = 4_068_273_600;

@@ -1,8 +1,9 @@
 //! Checks each destination's rules against mock servers on the loopback interface.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::Write as _;
+use std::net::TcpListener;
 
+use mocks::http::{Request, respond_with, serve};
 use ureq::unversioned::resolver::DefaultResolver;
 
 use super::Destination::*;
@@ -10,30 +11,20 @@ use super::*;
 
 /// Starts a server that also acts as a proxy, and returns its URL. It answers with its name and the request's headers.
 fn mock(name: &'static str) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            answer(name, &stream.unwrap());
+    let address = serve(move |mut request, mut stream| {
+        if request.method == "CONNECT" {
+            stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+            request = Request::read(stream)?;
         }
+        let status = match request.path() {
+            "/moved" => "302 Found\r\nlocation: /",
+            "/missing" => "404 Not Found",
+            _ => "200 OK",
+        };
+        let head = format!("{status}\r\nconnection: close");
+        respond_with(stream, &head, format!("{name} {}", request.head))
     });
-    url
-}
-
-fn answer(name: &str, mut stream: &TcpStream) {
-    let lines = BufReader::new(stream).lines().map(Result::unwrap);
-    let head: String = lines.take_while(|line| !line.is_empty()).collect();
-    if head.starts_with("CONNECT") {
-        stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").unwrap();
-        return answer(name, stream);
-    }
-    let status = match head.split(' ').nth(1) {
-        Some("/moved") => "302 Found\r\nlocation: /",
-        Some("/missing") => "404 Not Found",
-        _ => "200 OK",
-    };
-    let response = format!("HTTP/1.1 {status}\r\nconnection: close\r\n\r\n{name} {head}");
-    stream.write_all(response.as_bytes()).unwrap();
+    format!("http://{address}")
 }
 
 fn text(agent: &Agent, url: &str) -> String {

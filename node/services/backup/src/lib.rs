@@ -1,4 +1,4 @@
-//! Continuous backup and restore. `docs/how-to/backup-and-restore.md` is the operator's manual.
+//! Continuous backup and restore. `docs/operator/backup-and-restore.md` is the operator's manual.
 //!
 //! ```text
 //! shipping ─┬─ shipper    one group's log and snapshots, on its leader

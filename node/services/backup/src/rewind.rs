@@ -2,7 +2,7 @@
 //!
 //! A change is kept, brought back by `orders reinstate`, or undone and listed. Undoing one that may have taken something
 //! off sale pauses the event. No pattern here has `..`, so new state does not compile until it has a rule. The map's
-//! rules are in `cluster/src/map/rewind.rs`, and `docs/how-to/restore-point.md` lists them all.
+//! rules are in `cluster/src/map/rewind.rs`, and `docs/operator/backup-and-restore.md` lists them all.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -2,22 +2,11 @@
 
 use bytes::Bytes;
 use pb::OrderEnding;
-use pb::after_sale_service_client::AfterSaleServiceClient;
 
 use super::*;
 
 const ADA: &str = "ada@example.org";
 const BOB: &str = "bob@example.org";
-
-macro_rules! after_sale {
-    ($night:expr, $method:ident, $message:expr) => {
-        $night
-            .runtime
-            .block_on($night.shop.call($message, |node, ask| async {
-                AfterSaleServiceClient::new(node).$method(ask).await
-            }))
-    };
-}
 
 fn contact(mail: &str) -> Option<pb::Contact> {
     Some(pb::Contact {
@@ -28,14 +17,7 @@ fn contact(mail: &str) -> Option<pb::Contact> {
 }
 
 fn address(night: &Night, order: &Bytes, mail: &str) {
-    let request = pb::DescribeOrderRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        order_id: order.clone(),
-        contact: contact(mail),
-        ..Default::default()
-    };
-    after_sale!(night, describe_order, request).unwrap();
+    night.set_contact(order.clone(), contact(mail));
 }
 
 /// Returns each order's number, ending and gift.
@@ -43,9 +25,13 @@ fn list(night: &Night, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
     let person = Some(pb::Person {
         known_by: Some(pb::person::KnownBy::Mail(mail.into())),
     });
-    let orders = after_sale!(night, list_orders, pb::ListOrdersRequest { person })
-        .unwrap()
-        .orders;
+    let orders = rpc!(
+        night,
+        AfterSale.list_orders,
+        pb::ListOrdersRequest { person }
+    )
+    .unwrap()
+    .orders;
     Vec::from_iter(orders.into_iter().map(|listed| {
         let order = listed.order.unwrap();
         (order.number, order.ending(), listed.gift_place)
@@ -58,7 +44,7 @@ fn details(night: &Night, order: &Bytes) -> pb::GetOrderDetailsResponse {
         order_id: order.clone(),
         with_actions: true,
     };
-    after_sale!(night, get_order_details, request).unwrap()
+    rpc!(night, AfterSale.get_order_details, request).unwrap()
 }
 
 fn actions(night: &Night, order: &Bytes) -> Vec<[bool; 4]> {
@@ -123,7 +109,7 @@ fn list_follows_exchanges_gifts_and_new_addresses(night: &Night) {
         recipient: contact(BOB),
         ..Default::default()
     };
-    after_sale!(night, give_ticket, gift).unwrap();
+    rpc!(night, AfterSale.give_ticket, gift).unwrap();
     let tickets = night.wait(night.shop.tickets(&new));
     assert_eq!(
         Vec::from_iter(tickets.iter().map(|it| (it.is_given, it.generation))),
@@ -192,7 +178,7 @@ fn sign_in_email_needs_no_order(night: &Night, inbox: &Path) {
             valid_minutes: 15,
             ..Default::default()
         };
-        after_sale!(night, send_link, request).map_err(|error| error.to_string())
+        rpc!(night, AfterSale.send_link, request).map_err(|error| error.to_string())
     };
     send("li@example.org", "https://shop.example/in").unwrap();
     let text = email(inbox, "li@example.org");

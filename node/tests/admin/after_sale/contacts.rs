@@ -1,7 +1,5 @@
 //! Contacts that come with a season ticket's payment and with a gift, as the partner's export shows them.
 
-use pb::after_sale_service_client::AfterSaleServiceClient;
-
 use super::*;
 
 const LINK: &str = "https://shop.example/orders/1?token=a";
@@ -20,12 +18,9 @@ fn events_with(night: &Night, mail: &str) -> Vec<u64> {
     let export = pb::ExportSubjectRequest {
         person: Some(pb::Person { known_by }),
     };
-    let mut entries = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.export_subject,
-        export
-    )
-    .entries;
+    let mut entries = rpc!(night, AfterSale.export_subject, export)
+        .unwrap()
+        .entries;
     entries.retain(|entry| entry.texts["mail"] == mail && entry.texts["order_url"] == LINK);
     entries.iter().map(|entry| entry.event_id).collect()
 }
@@ -49,11 +44,7 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
         hold: Some(hold),
         other_event_ids: vec![other],
     };
-    let held = rpc!(
-        night,
-        season_service_client::SeasonServiceClient.hold_season,
-        hold
-    );
+    let held = rpc!(night, Seasons.hold_season, hold).unwrap();
     let start = pb::StartSeasonPaymentRequest {
         payment: Some(pb::StartPaymentRequest {
             event_id: night.event,
@@ -69,13 +60,8 @@ fn start_season(night: &Night, other: u64, mail: &str) -> pb::Payment {
         other_event_ids: vec![other],
         totals: vec![5_000; 2],
     };
-    let [first, retried] = [start.clone(), start].map(|start| {
-        rpc!(
-            night,
-            season_service_client::SeasonServiceClient.start_season_payment,
-            start
-        )
-    });
+    let [first, retried] = [start.clone(), start]
+        .map(|start| rpc!(night, Seasons.start_season_payment, start).unwrap());
     assert_eq!(first, retried);
     first.payment.unwrap()
 }
@@ -86,14 +72,7 @@ fn season_ticket_has_one_contact_from_checkout_on() {
     config.privacy.retention_every_s = 1;
     let night = Night::open(config, "handover = 'free'");
     let (api, plan) = (night.local.api(), venue::plan("Hall", 1, 500));
-    let other = NewEvent {
-        name: "Tosca",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan: &plan,
-        dedupe: false,
-    };
+    let other = new_event("Tosca", "Hall", 600, &plan);
     let other = api.open_event(&other).unwrap().event_id;
     api.set_prices(other, PRICES).unwrap();
     let both = [night.event, other];
@@ -106,11 +85,7 @@ fn season_ticket_has_one_contact_from_checkout_on() {
         other_event_ids: vec![other],
     };
     assert_eq!(events_with(&night, "bob@example.org"), both);
-    rpc!(
-        night,
-        season_service_client::SeasonServiceClient.release_season,
-        release
-    );
+    rpc!(night, Seasons.release_season, release).unwrap();
     until("the unpaid contact is dropped", || {
         events_with(&night, "bob@example.org")
             .is_empty()
@@ -126,11 +101,7 @@ fn season_ticket_has_one_contact_from_checkout_on() {
             contact: Some(contact(mail)),
             referral: String::new(),
         };
-        night
-            .runtime
-            .block_on(night.shop.call(ask, |node, ask| async {
-                AfterSaleServiceClient::new(node).describe_order(ask).await
-            }))
+        rpc!(night, AfterSale.describe_order, ask)
     };
     let refusal = describe("ada@example,org").unwrap_err().to_string();
     assert!(refusal.contains("contact.mail"), "{refusal}");
@@ -148,11 +119,7 @@ fn season_ticket_has_one_contact_from_checkout_on() {
         ..Default::default()
     };
     for attempt in [gift.clone(), gift] {
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.give_ticket,
-            attempt
-        );
+        rpc!(night, AfterSale.give_ticket, attempt).unwrap();
     }
     assert_eq!(events_with(&night, "eve@example.org"), [night.event]);
 }

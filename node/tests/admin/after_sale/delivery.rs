@@ -1,68 +1,23 @@
 //! The default email of a new event, and messages that an SMTP server defers or refuses.
 
-use std::io::{BufRead as _, BufReader};
-use std::net::{TcpListener, TcpStream};
-use std::sync::{Arc, Mutex};
+use std::collections::BTreeSet;
+
+use mocks::smtp::Smtp;
 
 use super::*;
 
-/// Speaks SMTP. It defers `typo`, refuses `gone`, and notes the recipients of tickets.
-fn serve(mut stream: &TcpStream, received: &Mutex<Vec<String>>) -> Option<()> {
-    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
-    let (mut reply, mut recipient) = ("220 ready", String::new());
-    loop {
-        stream.write_all(format!("{reply}\r\n").as_bytes()).ok()?;
-        if reply.starts_with("354") {
-            let message: String = lines.by_ref().take_while(|line| line != ".").collect();
-            if message.contains("application/pdf") {
-                received.lock().unwrap().push(recipient.clone());
-            }
-            reply = "250 queued";
-            continue;
-        }
-        let line = lines.next()?;
-        reply = match line
-            .strip_prefix("RCPT TO:<")
-            .and_then(|to| to.split('@').next())
-        {
-            Some("typo") => "450 4.1.2 <typo@buyer.example>: Domain not found",
-            Some("gone") => "550 5.1.1 <gone@buyer.example>: User unknown",
-            Some(other) => {
-                recipient = other.to_owned();
-                "250 ok"
-            }
-            None if line == "DATA" => "354 continue",
-            None => "250 ok",
-        };
-    }
-}
-
 fn set_address(night: &Night, order_id: &bytes::Bytes, name: &str) {
-    let describe = pb::DescribeOrderRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        order_id: order_id.clone(),
-        contact: Some(pb::Contact {
-            mail: format!("{name}@buyer.example"),
-            ..Default::default()
-        }),
-        referral: String::new(),
-    };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.describe_order,
-        describe
-    );
+    let contact = Some(pb::Contact {
+        mail: format!("{name}@buyer.example"),
+        ..Default::default()
+    });
+    night.set_contact(order_id.clone(), contact);
 }
 
 /// Buys without fetching the tickets, so that the email is the first to need their codes.
 fn buy(night: &Night, name: &str) -> bytes::Bytes {
     let hold = crate::admin::matrix::house::best(night.event, 1);
-    let held = rpc!(
-        night,
-        sales_service_client::SalesServiceClient.place_hold,
-        hold
-    );
+    let held = rpc!(night, Sales.place_hold, hold).unwrap();
     let confirm = pb::ConfirmHoldRequest {
         event_id: night.event,
         idempotency_key: night.shop.key(),
@@ -70,12 +25,7 @@ fn buy(night: &Night, name: &str) -> bytes::Bytes {
         order_id: night.shop.key(),
         payment_reference: "cash".into(),
     };
-    let order_id = rpc!(
-        night,
-        sales_service_client::SalesServiceClient.confirm_hold,
-        confirm
-    )
-    .order_id;
+    let order_id = rpc!(night, Sales.confirm_hold, confirm).unwrap().order_id;
     set_address(night, &order_id, name);
     order_id
 }
@@ -110,25 +60,17 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     let early = buy(&night, "early");
     settled(&night, 0, 0);
 
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let smtp = Smtp::start();
     let settings = format!(
         "inside = ['127.0.0.1']\n\
-         destinations = [{{ name = 'relay', carries = 'mail', to = 'smtp://{}', from = 'a@hall.example' }}]",
-        listener.local_addr().unwrap()
+         destinations = [{{ name = 'relay', carries = 'mail', to = 'smtp://127.0.0.1:{}', from = 'a@hall.example' }}]",
+        smtp.port
     );
-    let received = Arc::new(Mutex::new(Vec::new()));
-    let shared = Arc::clone(&received);
-    std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            let received = Arc::clone(&shared);
-            std::thread::spawn(move || serve(&stream, &received));
-        }
-    });
     // A change of leader may repeat a message.
     let take = || {
-        Vec::from_iter(std::collections::BTreeSet::from_iter(
-            received.lock().unwrap().drain(..),
-        ))
+        let emails = smtp.take().into_iter();
+        let tickets = emails.filter(|email| email.text.contains("application/pdf"));
+        Vec::from_iter(BTreeSet::from_iter(tickets.map(|email| email.recipient)))
     };
     for node in 0..3 {
         let change = |config: &mut Config| config.post = toml::from_str(&settings).unwrap();
@@ -140,7 +82,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     let [typo, gone, dismissed, delivered] =
         ["typo", "gone", "gone", "ada"].map(|name| buy(&night, name));
     settled(&night, 1, 3);
-    assert_eq!(take(), ["ada"]);
+    assert_eq!(take(), ["ada@buyer.example"]);
     night.kill_leader();
     let listed = settled(&night, 1, 3);
     for (message, order, state, cause) in [
@@ -184,7 +126,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     set_address(&night, &typo, "cy");
     night.ctl("notifications dismiss EVENT relay --all");
     settled(&night, 0, 0);
-    assert_eq!(take(), ["bob", "cy"]);
+    assert_eq!(take(), ["bob@buyer.example", "cy@buyer.example"]);
     assert_eq!(message_states(&night, &gone), ["sent"]);
     assert_eq!(message_states(&night, &dismissed), ["not_sent"]);
 

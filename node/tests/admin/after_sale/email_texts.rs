@@ -43,11 +43,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
             contact: Some(contact(name)),
             ..Default::default()
         };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.describe_order,
-            request
-        );
+        rpc!(night, AfterSale.describe_order, request).unwrap();
     };
     let order_id = night.buy_by_card(0, 4);
     describe(order_id.clone(), "ada");
@@ -61,11 +57,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         recipient: Some(contact("eve")),
         ..Default::default()
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.give_ticket,
-        gift
-    );
+    rpc!(night, AfterSale.give_ticket, gift).unwrap();
     let tickets = night.wait(night.shop.tickets(&order_id));
     let codes = |text: &str| [0, 3].map(|index| text.contains(&tickets[index].code));
     assert_eq!(codes(&email("ada", "Ticket transferred")), [false, false]);
@@ -79,11 +71,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         place: 2,
         price: Some(price),
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.offer_ticket,
-        offer
-    );
+    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
     assert!(email("ada", "Ticket offered").contains("at 80.00 EUR"));
 
     let time = |days: u64| {

@@ -20,22 +20,12 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
     assert!(String::from_utf8_lossy(&test.stderr).contains("email server is configured"));
 
     for number in 0..21 {
-        let describe = pb::DescribeOrderRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
-            order_id: night.wait(night.shop.buy(1)).order_id,
-            contact: Some(pb::Contact {
-                name: "<b>Ada".into(),
-                mail: format!("ada{number}@buyer.example"),
-                ..Default::default()
-            }),
+        let contact = Some(pb::Contact {
+            name: "<b>Ada".into(),
+            mail: format!("ada{number}@buyer.example"),
             ..Default::default()
-        };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.describe_order,
-            describe
-        );
+        });
+        night.set_contact(night.wait(night.shop.buy(1)).order_id, contact);
     }
     let list = format!("/v1/events/{}/emails", night.event);
     let newest = ask(0, "GET", &list, "").json();
@@ -77,7 +67,7 @@ fn test_message_goes_to_the_email_destination() {
         "post.destinations = [{{ name = 'out', carries = 'mail', to = 'file:{}' }}]",
         directory.path().display()
     );
-    let local = crate::nodes::start(1, toml::from_str(&config).unwrap());
+    let local = crate::support::nodes::start(1, toml::from_str(&config).unwrap());
     let send = |body: &str| {
         Asked::by(&local, "POST", "/v1/notifications/test")
             .body(body)

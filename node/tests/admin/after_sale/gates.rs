@@ -56,11 +56,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
         medium: Some("04:A2".into()),
         ..Default::default()
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.describe_ticket,
-        band
-    );
+    rpc!(night, AfterSale.describe_ticket, band).unwrap();
     let gift = pb::GiveTicketRequest {
         event_id: night.event,
         idempotency_key: key(),
@@ -69,11 +65,7 @@ fn of_gates_at_all_nodes_one_opens_and_every_way_to_name_a_ticket_works() {
         holder: "Guest Ö".into(),
         ..Default::default()
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.give_ticket,
-        gift
-    );
+    rpc!(night, AfterSale.give_ticket, gift).unwrap();
     night.wait(night.shop.give_back(&order_id, &[1]));
     let shown = [
         ("code", &*bought.tickets[0].code),

@@ -48,23 +48,13 @@ fn a_late_invoice_less_its_credit_notes_is_what_was_paid() {
     ));
     night.ctl(&format!("returns goodwill EVENT {order} 10 --reason late"));
     for vat_number in ["DE1", "DE2"] {
-        let describe = pb::DescribeOrderRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
-            order_id: order_id.clone(),
-            contact: Some(pb::Contact {
-                invoice_to: "Firm".into(),
-                paper_to: "Street 1".into(),
-                vat_number: vat_number.into(),
-                ..Default::default()
-            }),
-            referral: String::new(),
-        };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.describe_order,
-            describe
-        );
+        let contact = Some(pb::Contact {
+            invoice_to: "Firm".into(),
+            paper_to: "Street 1".into(),
+            vat_number: vat_number.into(),
+            ..Default::default()
+        });
+        night.set_contact(order_id.clone(), contact);
     }
     night.ctl(&format!("returns goodwill EVENT {order} 90 --reason late"));
 

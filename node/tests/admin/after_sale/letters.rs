@@ -1,8 +1,10 @@
 //! Letters to a receiver that is down, slow, refuses one or loses one, beside folders that take theirs.
 
-use std::io::{BufRead as _, BufReader, Read as _};
-use std::net::{TcpListener, TcpStream};
+use std::io;
+use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
+
+use mocks::http::{self, Request};
 
 use super::*;
 
@@ -14,64 +16,37 @@ struct Receiver {
     letters: Vec<Value>,
 }
 
-fn answer(stream: TcpStream, receiver: &Mutex<Receiver>) -> Option<()> {
-    let mut reader = BufReader::new(&stream);
-    let head = reader
-        .by_ref()
-        .lines()
-        .map_while(Result::ok)
-        .take_while(|line| !line.is_empty());
-    let mut body = vec![
-        0;
-        head.filter_map(|line| line
-            .to_lowercase()
-            .strip_prefix("content-length: ")?
-            .parse()
-            .ok())
-            .last()?
-    ];
-    reader.read_exact(&mut body).ok()?;
+fn answer(request: &Request, stream: &TcpStream, receiver: &Mutex<Receiver>) -> io::Result<()> {
     let mut receiver = receiver.lock().unwrap();
     receiver.tries += 1;
     let status = receiver.status;
     if status == 200 {
-        receiver
-            .letters
-            .push(serde_json::from_slice(&body).unwrap());
+        receiver.letters.push(request.json());
     }
     drop(receiver);
     match status {
-        0 => reader.read_to_end(&mut body).ok().map(drop),
-        _ => write!(&stream, "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: 19\r\n\r\n{{\"reference\":\"SF1\"}}").ok(),
+        0 => http::stall(stream),
+        _ => http::respond(stream, status, r#"{"reference":"SF1"}"#),
     }
 }
 
 #[test]
 fn every_letter_arrives_whatever_its_receiver_does() {
-    let (listener, folder) = (
-        TcpListener::bind("127.0.0.1:0").unwrap(),
-        tempfile::tempdir().unwrap(),
-    );
+    let folder = tempfile::tempdir().unwrap();
+    let receiver = Arc::new(Mutex::new(Receiver::default()));
+    let shared = Arc::clone(&receiver);
+    let address = http::serve(move |request, stream| answer(&request, stream, &shared));
     let mut config = String::from("[post]\ninside = [\"127.0.0.1\"]\n");
     for name in ["orders", "paper", "mail", "invoices", "accounting"] {
         config += &format!("[[post.destinations]]\nname = {name:?}\ncarries = {name:?}\n");
         config += &match name {
             "orders" | "paper" => format!(
-                "to = \"http://{}\"\nsecret = \"whsec_{}\"\ntimeout_ms = 1000\npartner = \"Shop\"\n",
-                listener.local_addr().unwrap(),
+                "to = \"http://{address}\"\nsecret = \"whsec_{}\"\ntimeout_ms = 1000\npartner = \"Shop\"\n",
                 "A".repeat(44)
             ),
             _ => format!("to = \"file:{}/{name}\"\n", folder.path().display()),
         };
     }
-    let receiver = Arc::new(Mutex::new(Receiver::default()));
-    let shared = Arc::clone(&receiver);
-    std::thread::spawn(move || {
-        listener
-            .incoming()
-            .flatten()
-            .for_each(|stream| _ = answer(stream, &shared))
-    });
     let policy = "post = [\"orders\", \"paper\", \"mail\", \"invoices\", \"accounting\"]\nreminder = { at = 2020-01-01T00:00:00Z, sale_opens = 2099-01-01T10:00:00Z }";
     let mut night = Night::open(toml::from_str(&config).unwrap(), policy);
 
@@ -83,25 +58,15 @@ fn every_letter_arrives_whatever_its_receiver_does() {
     });
     rpc!(
         night,
-        after_sale_service_client::AfterSaleServiceClient.ask_reminder,
+        AfterSale.ask_reminder,
         pb::AskReminderRequest {
             event_id: night.event,
             contact: contact.clone()
         }
-    );
+    )
+    .unwrap();
     let bought = night.wait(night.shop.buy(2));
-    let describe = pb::DescribeOrderRequest {
-        event_id: night.event,
-        idempotency_key: night.shop.key(),
-        order_id: bought.order_id.clone(),
-        contact,
-        referral: String::new(),
-    };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.describe_order,
-        describe
-    );
+    night.set_contact(bought.order_id.clone(), contact);
     night.wait(night.shop.give_back(&bought.order_id, &[1]));
     night.ctl("returns postpone EVENT --to 2099-06-01T19:30Z --answer-until 2099-02-01");
     for (name, words) in [
@@ -177,13 +142,10 @@ fn every_letter_arrives_whatever_its_receiver_does() {
         order_id: bought.order_id,
     };
     let tracked = until("the parcel is tracked", || {
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.get_case,
-            case.clone()
-        )
-        .receipts
-        .remove("paper")
+        rpc!(night, AfterSale.get_case, case.clone())
+            .unwrap()
+            .receipts
+            .remove("paper")
     });
     assert_eq!(tracked, "SF1");
 

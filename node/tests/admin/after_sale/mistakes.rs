@@ -1,8 +1,7 @@
 //! Files and settings that would not do what they say.
 
-use std::process::Command;
-
 use crate::admin::matrix::house::{House, PRICES};
+use crate::support::program::as_operator;
 
 #[test]
 fn mistakes_are_reported_with_their_line_and_cause() {
@@ -15,15 +14,9 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     );
     let run = |words: &str, file: &str| {
         std::fs::write(house.local.folder().join("file"), file).unwrap();
-        let output = Command::new(super::PROGRAM)
-            .arg("ctl")
+        let output = as_operator(&house.local, 0, "ctl")
             .args(words.replace("EVENT", &event).split(' '))
             .current_dir(house.local.folder())
-            .env(
-                "ONSALE_URL",
-                format!("http://{}", house.local.nodes()[0].http_address),
-            )
-            .env("ONSALE_KEY", house.local.operator_key())
             .output()
             .unwrap();
         (

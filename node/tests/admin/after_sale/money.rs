@@ -56,23 +56,16 @@ fn every_cent_ends_where_it_belongs() {
         place: 2,
         price: Some(5_000),
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.offer_ticket,
-        offer
-    );
+    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
     assert_eq!(night.wait(night.shop.tickets(&resold))[1].code, "");
     let all = pb::ListOffersRequest {
         event_id: night.event,
         from: String::new(),
     };
-    let pb::Offer { ticket, price, .. } = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.list_offers,
-        all
-    )
-    .offers
-    .remove(0);
+    let pb::Offer { ticket, price, .. } = rpc!(night, AfterSale.list_offers, all)
+        .unwrap()
+        .offers
+        .remove(0);
     night.pay(
         night
             .wait(

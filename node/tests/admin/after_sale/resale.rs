@@ -3,7 +3,8 @@
 use onsale::config::Config;
 use proto::channel::v1 as pb;
 
-use super::{Night, rpc};
+use super::Night;
+use crate::support::partner::rpc;
 
 #[test]
 fn offers_end_with_the_event_and_orders_include_the_premium() {
@@ -15,11 +16,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         place: 1,
         price: Some(price),
     };
-    let quote = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.quote_resale,
-        quote
-    );
+    let quote = rpc!(night, AfterSale.quote_resale, quote).unwrap();
     assert_eq!(
         (quote.refund, quote.profit, quote.price_max),
         (5_000, 3_000, None)
@@ -29,11 +26,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         order_id: order_id.clone(),
         ..Default::default()
     };
-    let terms = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.get_terms,
-        terms
-    );
+    let terms = rpc!(night, AfterSale.get_terms, terms).unwrap();
     assert_eq!(
         (terms.transfer(), &terms.tickets[0].places[..]),
         (pb::TransferTerms::Free, &[1][..])
@@ -45,23 +38,14 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         place: 1,
         price: Some(price),
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.offer_ticket,
-        offer
-    );
+    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
     let offers = |start: &str| {
         night.ctl(&format!("events change EVENT --starts-at={start}"));
         let list = pb::ListOffersRequest {
             event_id,
             from: String::new(),
         };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.list_offers,
-            list
-        )
-        .offers
+        rpc!(night, AfterSale.list_offers, list).unwrap().offers
     };
     assert_eq!(offers("2020-01-01T20:00:00Z"), []);
     let pb::Offer { ticket, total, .. } = offers("").remove(0);
@@ -82,23 +66,12 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
         collected_most: price,
         ..Default::default()
     };
-    let order_id = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.make_deal,
-        deal
-    )
-    .order_id;
+    let order_id = rpc!(night, AfterSale.make_deal, deal).unwrap().order_id;
     let get = pb::GetOrderRequest {
         event_id,
         order_id,
         ..Default::default()
     };
-    let paid = rpc!(
-        night,
-        sales_service_client::SalesServiceClient.get_order,
-        get
-    )
-    .price
-    .unwrap();
+    let paid = rpc!(night, Sales.get_order, get).unwrap().price.unwrap();
     assert_eq!((paid.total, paid.fees[0].amount), (price, 3_000));
 }

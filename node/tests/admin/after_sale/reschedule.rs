@@ -1,13 +1,12 @@
 //! An event's time zone and sales window, and changes of its date or venue by each route.
 
-use std::process::Command;
-
 use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
 use crate::admin::ask::until;
 use crate::admin::matrix::house::{House, PRICES, best, moment, now_ms};
+use crate::support::program::{as_operator, output_of};
 
 /// Returns the date that is so many days ahead.
 fn day(days: u64) -> String {
@@ -26,18 +25,8 @@ fn shown(house: &House, event_id: u64) -> pb::Event {
 }
 
 fn ctl(house: &House, words: &str) -> String {
-    let output = Command::new(super::PROGRAM)
-        .arg("ctl")
-        .args(words.split(' '))
-        .current_dir(house.local.folder())
-        .env(
-            "ONSALE_URL",
-            format!("http://{}", house.local.nodes()[0].http_address),
-        )
-        .env("ONSALE_KEY", house.local.operator_key())
-        .output()
-        .unwrap();
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    let mut command = as_operator(&house.local, 0, &format!("ctl {words}"));
+    output_of(command.current_dir(house.local.folder())).unwrap_or_else(|text| text)
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Notices through an SMS service that throttles at first and knows one number to be unsubscribed.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 
 use serde_json::json;
@@ -8,9 +9,11 @@ use super::*;
 
 #[test]
 fn a_throttled_sms_is_sent_again_and_a_refused_one_holds_up_nobody() {
-    let (mut is_first, (sent, arrived)) = (true, mpsc::channel());
-    let address = crate::admin::forms::serve(move |path, form| {
-        let (status, body) = if std::mem::take(&mut is_first) {
+    let (is_first, (sent, arrived)) = (AtomicBool::new(true), mpsc::channel());
+    let address = mocks::http::serve(move |request, stream| {
+        assert_eq!(request.method, "POST");
+        let form = request.fields();
+        let (status, body) = if is_first.swap(false, Ordering::SeqCst) {
             (429, json!({ "code": 20429 }))
         } else if form["To"] == "+447700900001" {
             (
@@ -18,32 +21,22 @@ fn a_throttled_sms_is_sent_again_and_a_refused_one_holds_up_nobody() {
                 json!({ "code": 21610, "message": "+447700900001 has unsubscribed" }),
             )
         } else {
-            _ = sent.send((path.to_owned(), form));
+            _ = sent.send((request.target, form));
             (201, json!({ "sid": "SM1" }))
         };
-        Some((status, body.to_string()))
+        mocks::http::respond(stream, status, body.to_string())
     });
     let config = format!(
         "[post]\ninside = ['127.0.0.1']\n[[post.destinations]]\nname = 'sms'\ncarries = 'sms'\nservice = 'twilio'\n\
-         to = '{address}/Messages.json'\nuser = 'AC1'\nsecret = 'hush'\nfrom = 'Hall'\ncountry = '44'"
+         to = 'http://{address}/Messages.json'\nuser = 'AC1'\nsecret = 'hush'\nfrom = 'Hall'\ncountry = '44'"
     );
     let night = Night::open(toml::from_str(&config).unwrap(), "post = ['sms']");
     for phone in ["07700 900000", "07700 900001", "+44 7700 900002"] {
-        let describe = pb::DescribeOrderRequest {
-            event_id: night.event,
-            idempotency_key: night.shop.key(),
-            order_id: night.wait(night.shop.buy(1)).order_id,
-            contact: Some(pb::Contact {
-                phone: phone.into(),
-                ..Default::default()
-            }),
-            referral: String::new(),
-        };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.describe_order,
-            describe
-        );
+        let contact = Some(pb::Contact {
+            phone: phone.into(),
+            ..Default::default()
+        });
+        night.set_contact(night.wait(night.shop.buy(1)).order_id, contact);
     }
     let mut numbers = std::collections::BTreeSet::new();
     while numbers.len() < 2 {

@@ -44,11 +44,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
     let total = |night: &Night, hold: &pb::PlaceHoldRequest| {
         // A response omits the price while leadership moves.
         until("the response has a price", || {
-            let held = rpc!(
-                night,
-                sales_service_client::SalesServiceClient.place_hold,
-                hold.clone()
-            );
+            let held = rpc!(night, Sales.place_hold, hold.clone()).unwrap();
             held.price.map(|price| price.total)
         })
     };
@@ -81,11 +77,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
             hold_id,
             deal,
         };
-        let quote = rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.quote_deal,
-            quote
-        );
+        let quote = rpc!(night, AfterSale.quote_deal, quote).unwrap();
         assert_eq!(
             (quote.voucher_balance, quote.credit, quote.due),
             (5_000, credit, 0)
@@ -104,11 +96,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         )),
         ..Default::default()
     };
-    let bought = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.make_deal,
-        deal
-    );
+    let bought = rpc!(night, AfterSale.make_deal, deal).unwrap();
     let referred = pb::DescribeOrderRequest {
         event_id: night.event,
         idempotency_key: night.shop.key(),
@@ -116,11 +104,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
         referral: "cafe".into(),
         contact: None,
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.describe_order,
-        referred
-    );
+    rpc!(night, AfterSale.describe_order, referred).unwrap();
 }
 
 #[test]
@@ -136,11 +120,7 @@ fn gate_prefers_the_exact_name_and_accepts_a_passport_spelling() {
             holder: Some(name.into()),
             ..Default::default()
         };
-        rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.describe_ticket,
-            named
-        );
+        rpc!(night, AfterSale.describe_ticket, named).unwrap();
     }
     for (name, reason) in [
         ("Moller Jan", "ambiguous"),

@@ -113,11 +113,7 @@ fn passes_are_signed_and_open_the_gate() {
 
 fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGooglePassRequest) {
     let get = |asked: &pb::GetGooglePassRequest| {
-        rpc!(
-            night,
-            tickets_service_client::TicketsServiceClient.get_google_pass,
-            asked.clone()
-        )
+        rpc!(night, Tickets.get_google_pass, asked.clone()).unwrap()
     };
     let pass = until("the node knows the listing", || {
         Some(get(asked)).filter(|pass| pass.class_json.contains("Berlin"))
@@ -161,11 +157,7 @@ fn google_saves_a_rotating_code(night: &Night, folder: &Path, asked: &pb::GetGoo
         order_id: asked.order_id.clone(),
         place: 1,
     };
-    rpc!(
-        night,
-        tickets_service_client::TicketsServiceClient.reissue_ticket,
-        reissue
-    );
+    rpc!(night, Tickets.reissue_ticket, reissue).unwrap();
     let own = get(&pb::GetGooglePassRequest {
         issuer_id: "77".into(),
         ..asked.clone()
@@ -205,11 +197,7 @@ fn shown(object: &Value, age_s: u64) -> String {
 
 fn apple_gets_a_signed_archive(night: &Night, folder: &Path, asked: &pb::GetApplePassRequest) {
     let get = |asked: &pb::GetApplePassRequest| {
-        rpc!(
-            night,
-            tickets_service_client::TicketsServiceClient.get_apple_pass,
-            asked.clone()
-        )
+        rpc!(night, Tickets.get_apple_pass, asked.clone()).unwrap()
     };
     let pass = get(asked);
     assert!(pass.is_signed);
@@ -263,11 +251,7 @@ fn a_pass_is_refused_by_name(night: &Night, folder: &Path, asked: &pb::GetAppleP
         place: 3,
         price: Some(5000),
     };
-    rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.offer_ticket,
-        offer
-    );
+    rpc!(night, AfterSale.offer_ticket, offer).unwrap();
     std::fs::remove_file(folder.join("pass.key")).unwrap();
     let stranger = night.local.api().partner("Other").unwrap().key;
     let refusal = |key: Option<&str>, asked: pb::GetApplePassRequest| {

@@ -18,7 +18,7 @@ fn entries_of(local: &Local, mail: &str) -> usize {
 fn a_lost_cluster_comes_back_at_a_moment_and_takes_in_what_it_told_later() {
     let store = tempfile::tempdir().unwrap();
     let (config, from) = (backed_up_to(store.path()), text(store.path()));
-    let mut old = crate::nodes::start(3, config.clone());
+    let mut old = crate::support::nodes::start(3, config.clone());
     let event = open_event(&old);
     let [ada, bob] =
         [0, 1].map(|seat| confirm(&old, event, hold(&old, event, seat), MAILS[seat as usize]));

@@ -5,7 +5,7 @@ use super::*;
 fn start(place: &Path, nodes: usize) -> (Local, Config) {
     let mut config = backed_up_to(place);
     (config.backup.every_ms, config.backup.patience_s) = (50, 0);
-    (crate::nodes::start(nodes, config.clone()), config)
+    (crate::support::nodes::start(nodes, config.clone()), config)
 }
 
 /// Returns the chunks of an event's group, oldest first.

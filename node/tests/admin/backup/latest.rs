@@ -9,7 +9,7 @@ fn latest_state_comes_back_without_manual_steps() {
     let (mut config, from) = (backed_up_to(&place), text(&place));
     config.backup.key_file = store.path().join("backup.key");
     std::fs::write(&config.backup.key_file, "5a".repeat(32)).unwrap();
-    let mut old = crate::nodes::start(3, config.clone());
+    let mut old = crate::support::nodes::start(3, config.clone());
     let event = open_event(&old);
     let [refunded, kept] = [0, 1].map(|seat| sell(&old, event, seat));
     call(
@@ -64,7 +64,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
     let store = tempfile::tempdir().unwrap();
     let [before, after] = ["before", "after"].map(|name| store.path().join(name));
     let config = backed_up_to(&before);
-    let mut local = crate::nodes::start(3, config.clone());
+    let mut local = crate::support::nodes::start(3, config.clone());
     let event = open_event(&local);
     let at = show(moment_between());
     sell(&local, event, 0);

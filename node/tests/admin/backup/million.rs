@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line};
-use tools::local::{Profile, Settings};
+use tools::load::{Answer, Client, Line};
 
 use super::*;
+use crate::support::nodes::start_program;
+use crate::support::partner::{confirm_call, hold_call, new_keys};
 
 const BUYERS_AT_ONCE: u64 = 2_000;
 const EVENTS: u64 = 16;
@@ -20,30 +20,13 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 /// Buys single seats until the event is sold out.
 async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>) {
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let mut keys = Keys::new(seed, &wall);
+    let mut keys = new_keys(seed);
     loop {
         keys.tick(tokio::time::Instant::now());
         let (hold, order) = (keys.make(), keys.make());
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![Line::best(1)],
-        };
+        let place = hold_call(hold, 0, vec![Line::best(1)]);
         let payment = "paid".into();
-        for (key, call) in [
-            (hold, place),
-            (
-                order,
-                Call::ConfirmHold {
-                    hold,
-                    order,
-                    payment,
-                },
-            ),
-        ] {
+        for (key, call) in [(hold, place), (order, confirm_call(hold, order, payment))] {
             let Ok(Answer::Done { .. }) = client.call(event, key, call, LIMIT).await else {
                 return;
             };
@@ -56,19 +39,12 @@ async fn buy(client: Arc<Client>, event: u64, seed: u64, orders: Arc<AtomicU64>)
 #[ignore = "slow: sells a million seats"]
 fn a_million_orders_come_back() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let program = root.join(std::env::var("ONSALE").unwrap_or(THIS.into()));
+    let program = root.join(std::env::var("ONSALE").unwrap_or(ONSALE.into()));
     let wanted: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
     let store = tempfile::tempdir().unwrap();
     let mut base = Config::default();
     base.backup.to = text(store.path()).into();
-    let settings = Settings {
-        executable: program.clone(),
-        nodes: 3,
-        profile: Profile::Default,
-        data: None,
-        base,
-    };
-    let mut old = Local::start(settings).unwrap();
+    let mut old = start_program(&program, 3, base);
     // Twice the seats, so that the cluster is lost in the middle of the rush.
     let plan = venue::plan("Arena", (2 * wanted).div_ceil(EVENTS * 2_500) as u32, 2_500);
     let events = (0..EVENTS).map(|_| old.api().open_event(&hall(&plan)).unwrap().event_id);

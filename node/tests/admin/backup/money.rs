@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use cluster::components::{Net, WallClock};
+use cluster::components::Net;
 use onsale_engine::providers::ProviderConfig;
 use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::load::{Answer, Client, Line, Payments};
 use tools::local::ports;
 use tools::sandbox;
 
 use super::*;
+use crate::support::partner::{hold_call, new_keys};
 
 const SECRET: &str = "a secret of some length";
 pub const PRICES: &str = r#"
@@ -43,17 +43,10 @@ fn provider() -> ProviderConfig {
 pub fn begin_to_pay(local: &Local, event: u64, key: &str, seat: u32) -> String {
     let (nodes, key) = (local.partner_addresses(), Bearer::new(key).unwrap());
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
-            (Arc::new(Tcp), Arc::new(MachineClock));
-        let mut keys = Keys::new(seat.into(), &wall);
+        let net: Arc<dyn Net> = Arc::new(Tcp);
+        let mut keys = new_keys(seat.into());
         let [hold, start, order] = [(); 3].map(|()| keys.make());
-        let place = Call::PlaceHold {
-            pass: String::new(),
-            hold,
-            buyer: hold,
-            ttl_s: 0,
-            lines: vec![Line::Seats(vec![(0, seat)])],
-        };
+        let place = hold_call(hold, 0, vec![Line::Seats(vec![(0, seat)])]);
         let client = Client::unary(&net, &nodes, key.clone()).unwrap();
         let held = client
             .call(event, hold, place, Duration::from_secs(60))

@@ -12,7 +12,7 @@ fn uploads_and_profiles_are_restored() {
     picture.resize(cluster::map::Uploads::FILE_BYTES_MAX, 7);
     std::fs::write(&poster, &picture).unwrap();
     let config = backed_up_to(&backup);
-    let mut local = crate::nodes::start(1, config.clone());
+    let mut local = crate::support::nodes::start(1, config.clone());
 
     let id = ctl(&local, &["uploads", "add", text(&poster)]).unwrap();
     must_say(

@@ -3,6 +3,8 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
+use crate::support::program::ONSALE;
+
 pub const SECRET: &str = "0xSecret-of-the-site";
 
 pub struct StandIn {
@@ -13,7 +15,7 @@ pub struct StandIn {
 
 impl StandIn {
     pub fn start() -> StandIn {
-        let mut process = Command::new(env!("CARGO_BIN_EXE_onsale"))
+        let mut process = Command::new(ONSALE)
             .args([
                 "sandbox-captcha",
                 "--listen=127.0.0.1:0",

@@ -6,6 +6,7 @@ use tools::local::ports;
 use tools::local::provider::{Provider, press};
 
 use super::*;
+use crate::support::program::ONSALE;
 
 const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices = { Any = 50 }\n";
 
@@ -49,9 +50,7 @@ fn open_breakers_defer_and_lose_nothing() {
     let mut base: Config = toml::from_str(&config).unwrap();
     provider.configure(&mut base);
     let shop = Shop::open(base);
-    let _provider = provider
-        .start(Path::new(PROGRAM), &shop.local, 0.0)
-        .unwrap();
+    let _provider = provider.start(Path::new(ONSALE), &shop.local, 0.0).unwrap();
     let api = shop.local.api();
     api.set_prices(shop.event, PRICES).unwrap();
     api.set_policy(shop.event, "post = 'orders'").unwrap();

@@ -1,6 +1,7 @@
 //! A single server that starts long after its last confirmed time.
 
 use super::*;
+use crate::support::program::ONSALE;
 
 /// 2020-01-01, with its checksum.
 const MARK: &str = "1577836800000 0 50a3d8baacff2406\n";
@@ -8,13 +9,13 @@ const MARK: &str = "1577836800000 0 50a3d8baacff2406\n";
 #[test]
 #[ignore = "upgrade: needs libfaketime"]
 fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
-    let mut first = crate::nodes::start(1, Config::default());
+    let mut first = crate::support::nodes::start(1, Config::default());
     first.kill(0);
     std::fs::write(first.folder().join("node-1/snapshots/clock"), MARK).unwrap();
     // A synchronised kernel would confirm the time at once, unless the process has another one.
     let now_s = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
     let (_directory, program) =
-        crate::released::unfinished::with_clock(PROGRAM.as_ref(), now_s + 30);
+        crate::released::unfinished::with_clock(ONSALE.as_ref(), now_s + 30);
     let local = Local::resume(program, &[first.folder().join("node-1.toml")]).unwrap();
     let shop = Shop::at(local, 0);
     assert_eq!(shop.get(0, "/readyz")["clock"], "provisional");

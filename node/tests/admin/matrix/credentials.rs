@@ -1,8 +1,6 @@
 //! Everything that a caller may show, right or wrong, and an issuer of tokens on loopback.
 
 use std::collections::BTreeMap;
-use std::io::{Read as _, Write as _};
-use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
@@ -49,29 +47,12 @@ fn login() -> SigningKey {
 
 /// Answers every request with an issuer's keys and discovery document in one.
 pub fn issuer() -> String {
-    let key = login();
-    let listener = TcpListener::bind("127.0.0.1:0").expect("binds");
-    let address = listener.local_addr().expect("has one");
-    let x = URL_SAFE_NO_PAD.encode(key.verifying_key().to_bytes());
-    let url = format!("http://{address}/keys");
-    let keys = json!({
-        "keys": [{ "kty": "OKP", "crv": "Ed25519", "kid": "one", "x": x }],
-        "issuer": url, "authorization_endpoint": url, "token_endpoint": url, "jwks_uri": url,
-    })
-    .to_string();
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            let mut stream = stream.expect("connects");
-            let mut request = [0; 4096];
-            let _read = stream.read(&mut request);
-            let head = format!(
-                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
-                keys.len()
-            );
-            let _written = stream.write_all((head + &keys).as_bytes());
-        }
+    let key = URL_SAFE_NO_PAD.encode(login().verifying_key().to_bytes());
+    let address = mocks::http::serve(move |_, stream| {
+        let url = format!("http://{}/keys", stream.local_addr()?);
+        mocks::http::respond(stream, 200, mocks::accounts::issuer_document(&url, &key))
     });
-    url
+    format!("http://{address}/keys")
 }
 
 fn token(key: &SigningKey, audience: &str, ends_s: u64) -> String {

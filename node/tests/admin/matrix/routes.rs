@@ -1,6 +1,7 @@
 //! The HTTP routes as rows of the matrix, each with a request that succeeds.
 
 use actors::codec::snapshot;
+use mocks::smtp::Smtp;
 use onsale_api::aliases::standard_route;
 use onsale_backup::reapply::Recording;
 use onsale_http::Policy;
@@ -14,7 +15,6 @@ use super::house::{House, OTHERS, OURS, POLICY, PRICES, ROOM, best, fresh, id, i
 use super::{DONE, Row, Sample};
 use crate::admin::HALL;
 use crate::admin::ask::Asked;
-use crate::smtp::Smtp;
 
 /// Replaces the keys that sign the cluster's tokens.
 pub const ENDS_TOKENS: &str = "POST /v1/pass-keys";

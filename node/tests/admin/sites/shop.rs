@@ -5,14 +5,14 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use cluster::components::{Net, WallClock};
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, venue};
+use cluster::components::Net;
+use tools::load::connect::{Bearer, Tcp};
+use tools::load::{Answer, Client, Line, venue};
 use tools::local::Local;
-use tools::local::api::NewEvent;
 
 use super::{LIMIT, until};
+use crate::support::nodes::new_event;
+use crate::support::partner::{confirm_call, hold_call, new_keys};
 
 pub struct Shop {
     pub event: u64,
@@ -26,14 +26,8 @@ impl Shop {
     pub fn open(local: &Local) -> Shop {
         let api = local.api();
         let key = Bearer::new(&api.partner("Shop").unwrap().key).unwrap();
-        let night = NewEvent {
-            name: "Night",
-            venue: "Hall",
-            test_mode: false,
-            hold_ttl_s: 1800,
-            plan: &venue::plan("Hall", 20, 500),
-            dedupe: false,
-        };
+        let plan = venue::plan("Hall", 20, 500);
+        let night = new_event("Night", "Hall", 1800, &plan);
         let event = api.open_event(&night).unwrap().event_id;
         let (is_closing, orders) = (
             Arc::<AtomicBool>::default(),
@@ -45,30 +39,15 @@ impl Shop {
             Arc::clone(&orders),
         );
         let buying = async move {
-            let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) =
-                (Arc::new(Tcp), Arc::new(MachineClock));
-            let (client, mut keys) = (
-                Client::unary(&net, &nodes, key).unwrap(),
-                Keys::new(1, &wall),
-            );
+            let net: Arc<dyn Net> = Arc::new(Tcp);
+            let (client, mut keys) = (Client::unary(&net, &nodes, key).unwrap(), new_keys(1));
             while !closes.load(Ordering::Relaxed) {
                 keys.tick(tokio::time::Instant::now());
                 let (hold, order) = (keys.make(), keys.make());
-                let place = Call::PlaceHold {
-                    pass: String::new(),
-                    hold,
-                    buyer: hold,
-                    ttl_s: 0,
-                    lines: vec![Line::best(1)],
-                };
+                let place = hold_call(hold, 0, vec![Line::best(1)]);
                 // A node may not know of the key or the event yet, and a takeover may lose a hold.
                 if let Ok(Answer::Done { .. }) = client.call(event, hold, place, LIMIT).await {
-                    let payment = "paid".into();
-                    let confirm = Call::ConfirmHold {
-                        hold,
-                        order,
-                        payment,
-                    };
+                    let confirm = confirm_call(hold, order, "paid".into());
                     if let Ok(Answer::Done { .. }) = client.call(event, order, confirm, LIMIT).await
                     {
                         told.lock().unwrap().push(Instant::now());

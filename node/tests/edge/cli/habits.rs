@@ -4,10 +4,12 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use tools::load::{Answer, Call, Client, Line};
+use tools::load::{Answer, Client, Line};
 
 use super::{onsale, refused_with};
 use crate::edge::node::Node;
+use crate::support::partner::{confirm_call, hold_call};
+use crate::support::program::ONSALE;
 
 const PLAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../config/plans/theatre.json");
 const PRICES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../config/prices/theatre.toml");
@@ -121,7 +123,7 @@ fn gate_restarts_offline_by_event_name() {
     let node = Node::start(|_| {});
     let directory = tempfile::tempdir().unwrap();
     let gate = |event: &str, access: &str| {
-        Command::new(env!("CARGO_BIN_EXE_onsale"))
+        Command::new(ONSALE)
             .args(["gate", event, "--name", "north"])
             .args(words(access))
             .current_dir(directory.path())
@@ -175,18 +177,8 @@ async fn lists_show_dates_states_and_totals() {
     let client = Client::unary(&node.net(), &node.partner_addresses(), node.bearer());
     let (client, mut keys) = (client.expect("an address"), node.keys(11));
     let (hold, order) = (keys.make(), keys.make());
-    let place = Call::PlaceHold {
-        pass: String::new(),
-        hold,
-        buyer: hold,
-        ttl_s: 0,
-        lines: vec![Line::best(2)],
-    };
-    let confirm = Call::ConfirmHold {
-        hold,
-        order,
-        payment: "paid".into(),
-    };
+    let place = hold_call(hold, 0, vec![Line::best(2)]);
+    let confirm = confirm_call(hold, order, "paid".into());
     for call in [place, confirm] {
         let answer = client.call(event, keys.make(), call, LIMIT).await;
         assert!(matches!(answer, Ok(Answer::Done { .. })), "{answer:?}");

@@ -1,22 +1,20 @@
 //! A cluster with a configured sandbox and two organisers, each with one event.
 
-use std::sync::Arc;
-
-use cluster::components::WallClock;
 use onsale::config::Config;
 use payments::account::wire::Message;
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, MachineClock};
+use tools::load::connect::Bearer;
 use tools::load::keys::Keys;
-use tools::load::{Answer, Call, Client, Line, Payments};
+use tools::load::{Answer, Client, Line, Payments};
 use tools::local::Local;
 
 use crate::providers::browser;
 use crate::providers::server::Reply;
 use crate::providers::stage::{PATIENCE, Stage};
 use crate::providers::twins::FRONT;
+use crate::support::partner::{hold_call, new_keys};
 
 const PRICES: &str =
     "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
@@ -39,12 +37,11 @@ impl Site {
         let (mut base, sandbox) = (Config::default(), Stage::new("sandbox"));
         base.payment.providers = vec![sandbox.config.clone()];
         base.post.inside = allow_private.iter().map(|it| (*it).into()).collect();
-        let local = crate::nodes::start(nodes, base);
-        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+        let local = crate::support::nodes::start(nodes, base);
         let site = Site {
             operator: local.operator_key().into(),
             partner: local.api().partner("A shop").unwrap().key,
-            keys: Keys::new(7, &wall).into(),
+            keys: new_keys(7).into(),
             local,
             sandbox,
         };
@@ -129,13 +126,7 @@ impl Site {
         keys.tick(tokio::time::Instant::now());
         let (hold, key, nodes) = (keys.make(), keys.make(), self.local.partner_addresses());
         self.sandbox.runtime.block_on(async {
-            let place = Call::PlaceHold {
-                pass: String::new(),
-                hold,
-                buyer: hold,
-                ttl_s: 0,
-                lines: vec![Line::best(1)],
-            };
+            let place = hold_call(hold, 0, vec![Line::best(1)]);
             let client = Client::unary(
                 &self.local.net().unwrap(),
                 &nodes,

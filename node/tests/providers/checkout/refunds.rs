@@ -92,21 +92,8 @@ fn refused_refund_is_paid_partly_by_bank_and_then_retried() {
 fn tickets_check_fails_for_an_invalid_code() {
     let house = House::open();
     buy(&house, &house.stages["stripe"]);
-    let output = Command::new(PROGRAM)
-        .args([
-            "ctl",
-            "--json",
-            "tickets",
-            "check",
-            &house.event.to_string(),
-            "forged",
-        ])
-        .envs([
-            ("ONSALE_URL", house.url()),
-            ("ONSALE_KEY", house.local.operator_key().to_string()),
-        ])
-        .output()
-        .unwrap();
+    let arguments = format!("ctl --json tickets check {} forged", house.event);
+    let output = as_operator(&house.local, 0, &arguments).output().unwrap();
     let check: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(
         (output.status.code(), &check["is_good"]),

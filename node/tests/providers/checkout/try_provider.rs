@@ -12,7 +12,7 @@ fn try_provider(
     deliver: impl Fn(&str, &Message),
 ) -> (bool, String) {
     let name = stage.config.name.as_str();
-    let mut child = Command::new(PROGRAM)
+    let mut child = Command::new(ONSALE)
         .args([
             "try-provider",
             name,

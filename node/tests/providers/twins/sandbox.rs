@@ -12,7 +12,7 @@ use tools::local::ports;
 
 use super::{Books, SECRET, Tally, Twin};
 use crate::providers::browser::send;
-use crate::providers::server::{Reply, Request};
+use crate::providers::server::{Reply, Request, message_of};
 use crate::providers::stage::until;
 
 pub struct Sandbox(String);
@@ -50,7 +50,7 @@ impl Twin for Sandbox {
     }
 
     fn answer(&self, books: &mut Books, request: &Request) -> Reply {
-        let mut message = request.message.clone();
+        let mut message = message_of(request);
         message
             .headers
             .retain(|(name, _)| !["host", "content-length"].contains(&name.as_str()));

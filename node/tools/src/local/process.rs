@@ -38,6 +38,35 @@ fn spawn(command: Command) -> io::Result<Child> {
     born.recv().map_err(|_| gone())?
 }
 
+/// Prepares a child that appends its output to `log`, and is killed when the thread that spawns it ends.
+#[doc(hidden)]
+pub fn child_command(executable: &Path, arguments: &[&OsStr], log: &Path) -> io::Result<Command> {
+    let log = File::options().create(true).append(true).open(log)?;
+    let mut command = Command::new(executable);
+    command
+        .args(arguments)
+        .stdin(Stdio::null())
+        .stdout(log.try_clone()?)
+        .stderr(log)
+        // Ctrl-C is for the parent, which ends its nodes itself.
+        .process_group(0);
+    let parent = std::process::id();
+    // SAFETY: between fork and exec only async-signal-safe calls are made: prctl and getppid.
+    unsafe {
+        command.pre_exec(move || {
+            if libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL) != 0 {
+                return Err(io::Error::last_os_error());
+            }
+            // The parent may have ended before the line above.
+            if libc::getppid() as u32 != parent {
+                return Err(io::Error::from_raw_os_error(libc::ESRCH));
+            }
+            Ok(())
+        });
+    }
+    Ok(command)
+}
+
 /// What a process has used up to now.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Usage {
@@ -60,32 +89,8 @@ impl Process {
     /// Runs the program with these arguments, its output appended to `log`. It is killed when this process ends, however
     /// it ends.
     pub fn run(executable: &Path, arguments: &[&OsStr], log: &Path) -> io::Result<Process> {
-        let log = File::options().create(true).append(true).open(log)?;
-        let mut command = Command::new(executable);
-        command
-            .args(arguments)
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log)
-            // Ctrl-C is for the parent, which ends its nodes itself.
-            .process_group(0);
-        let parent = std::process::id();
-        // SAFETY: between fork and exec only async-signal-safe calls are made: prctl and getppid.
-        unsafe {
-            command.pre_exec(move || {
-                if libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL) != 0 {
-                    return Err(io::Error::last_os_error());
-                }
-                // The parent may have ended before the line above.
-                if libc::getppid() as u32 != parent {
-                    return Err(io::Error::from_raw_os_error(libc::ESRCH));
-                }
-                Ok(())
-            });
-        }
-        Ok(Process {
-            child: spawn(command)?,
-        })
+        let child = spawn(child_command(executable, arguments, log)?)?;
+        Ok(Process { child })
     }
 
     /// `kill -9`, and waits until the kernel has taken everything back.

@@ -1,14 +1,14 @@
 //! SMS against local servers that answer as the services document it.
 
 use std::collections::BTreeMap;
-use std::io::{Read as _, Write as _};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use mocks::http::{Request, respond_with};
 use post::{About, Config, DestinationConfig, Letter, Receipt, Undelivered};
 use serde_json::{Value, json};
 
-use crate::server::{endless, read_until, serve};
+use crate::server::{endless, serve};
 use crate::{assert_fails, letter, open};
 
 type Fields = BTreeMap<String, String>;
@@ -41,23 +41,11 @@ fn notice(event: &str) -> Letter {
 /// Answers one request, and reports its head and the fields of its query or form.
 fn service(status: &str, body: &Value) -> (u16, mpsc::Receiver<(String, Fields)>) {
     let (status, body, (seen, sees)) = (status.to_owned(), body.to_string(), mpsc::channel());
-    let port = serve(move |mut stream| {
-        let head = read_until(&mut stream, "\r\n\r\n")?;
-        let length = head
-            .lines()
-            .find_map(|line| line.strip_prefix("content-length: "));
-        let mut form = vec![0; length.unwrap().parse().unwrap()];
-        stream.read_exact(&mut form)?;
-        let query = head.split(' ').nth(1).unwrap().split_once('?');
-        let fields =
-            serde_urlencoded::from_bytes(query.map_or(&form[..], |(_, query)| query.as_bytes()))
-                .unwrap();
-        _ = seen.send((head, fields));
-        write!(
-            stream,
-            "HTTP/1.1 {status}\r\ncontent-length: {}\r\n\r\n{body}",
-            body.len()
-        )
+    let port = serve(move |stream| {
+        let request = Request::read(&stream)?;
+        let fields = request.fields();
+        _ = seen.send((request.head, fields));
+        respond_with(&stream, &status, body)
     });
     (port, sees)
 }

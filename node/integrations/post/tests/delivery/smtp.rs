@@ -6,6 +6,7 @@ use std::sync::mpsc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use mocks::http::{Request, respond_with};
 use post::{About, Carries, Config, DestinationConfig, OAuthConfig};
 
 use crate::server::{Identity, endless, read_until, serve};
@@ -249,17 +250,12 @@ fn non_ascii_local_part_needs_smtputf8() {
 /// Answers token requests with the given bodies, and reports their forms.
 fn token_endpoint(bodies: &'static [&str]) -> (OAuthConfig, mpsc::Receiver<String>) {
     let (sender, forms) = mpsc::channel();
-    let port = serve(move |mut stream| {
+    let port = serve(move |stream| {
         for body in bodies {
-            read_until(&mut stream, "\r\n\r\n")?;
-            sender
-                .send(read_until(&mut stream, "client_secret=hush")?)
-                .map_err(io::Error::other)?;
-            write!(
-                stream,
-                "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}",
-                body.len()
-            )?;
+            let form = Request::read(&stream)?.text().to_owned();
+            assert!(form.contains("client_secret=hush"), "{form}");
+            sender.send(form).map_err(io::Error::other)?;
+            respond_with(&stream, "200 OK", body)?;
         }
         Ok(())
     });

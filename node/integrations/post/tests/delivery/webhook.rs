@@ -4,10 +4,11 @@ use std::io::{self, Read, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
+use mocks::http::{Request, respond_with};
 use payments::signature::standard::{Headers, Key, check};
 use post::{DestinationConfig, Undelivered};
 
-use crate::server::{Identity, endless, read_until, serve};
+use crate::server::{Identity, endless, serve};
 use crate::{assert_fails, letter, open, open_with};
 
 const SECRET: &str = "whsec_c2VjcmV0";
@@ -23,23 +24,15 @@ fn hook(port: u16) -> DestinationConfig {
 /// Checks the signature of each request and answers with `status`.
 fn receive(mut stream: impl Read + Write, status: &str) -> io::Result<()> {
     loop {
-        let head = read_until(&mut stream, "\r\n\r\n")?;
-        let header = |name| {
-            head.lines()
-                .find_map(|line| line.strip_prefix(name))
-                .unwrap()
-        };
-        let mut body = vec![0; header("content-length: ").parse().unwrap()];
-        stream.read_exact(&mut body)?;
+        let request = Request::read(&mut stream)?;
         let headers = Headers {
-            id: header("webhook-id: "),
-            timestamp: header("webhook-timestamp: "),
-            signature: header("webhook-signature: "),
+            id: request.header("webhook-id"),
+            timestamp: request.header("webhook-timestamp"),
+            signature: request.header("webhook-signature"),
         };
         let now_s = jiff::Timestamp::now().as_second() as u64;
-        check(&Key::read(SECRET), headers, &body, now_s).unwrap();
-        write!(stream, "HTTP/1.1 {status}\r\ncontent-length: 18\r\n\r\n")?;
-        stream.write_all(br#"{"reference":"T1"}"#)?;
+        check(&Key::read(SECRET), headers, &request.body, now_s).unwrap();
+        respond_with(&mut stream, status, r#"{"reference":"T1"}"#)?;
     }
 }
 

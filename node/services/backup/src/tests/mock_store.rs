@@ -1,10 +1,12 @@
 //! A mock S3 server on loopback.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io;
+use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+
+use mocks::http::{Request, respond_with, serve};
 
 use crate::BackupConfig;
 
@@ -22,23 +24,14 @@ pub struct Mock {
 
 impl Mock {
     pub fn start() -> (u16, Arc<Mutex<Mock>>) {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (port, mock) = (
-            listener.local_addr().unwrap().port(),
-            Arc::<Mutex<Mock>>::default(),
-        );
-        let serving = Arc::clone(&mock);
-        std::thread::spawn(move || {
-            for stream in listener.incoming() {
-                let mock = Arc::clone(&serving);
-                std::thread::spawn(move || {
-                    let latency = mock.lock().unwrap().latency;
-                    std::thread::sleep(latency);
-                    mock.lock().unwrap().answer(&stream.unwrap());
-                });
-            }
+        let mock = Arc::<Mutex<Mock>>::default();
+        let shared = Arc::clone(&mock);
+        let address = serve(move |request, stream| {
+            let latency = shared.lock().unwrap().latency;
+            std::thread::sleep(latency);
+            shared.lock().unwrap().answer(request, stream)
         });
-        (port, mock)
+        (address.port(), mock)
     }
 
     /// Returns a page of up to 1,000 names.
@@ -85,22 +78,15 @@ impl Mock {
         )
     }
 
-    fn answer(&mut self, mut stream: &TcpStream) {
-        let (mut reader, mut head) = (BufReader::new(stream), String::new());
-        while reader.read_line(&mut head).unwrap() > 2 {}
-        let head = head.to_lowercase();
-        let length = head
-            .lines()
-            .find_map(|line| line.strip_prefix("content-length: "));
-        let mut body = vec![0; length.map_or(0, |length| length.parse().unwrap())];
-        reader.read_exact(&mut body).unwrap();
+    fn answer(&mut self, request: Request, stream: &TcpStream) -> io::Result<()> {
+        let head = request.head.to_lowercase();
         let words: Vec<&str> = head.split(' ').collect();
         let (status, body): (u16, Vec<u8>) = match (words[0], words[1]) {
             (_, "/latest/api/token") => (200, "token".into()),
             (_, "/latest/meta-data/iam/security-credentials/") => (200, "role".into()),
             (_, "/latest/meta-data/iam/security-credentials/role") => (200, ROLE.into()),
             ("put", path) if !head.contains("if-none-match") => {
-                self.objects.insert(path.into(), body);
+                self.objects.insert(path.into(), request.body);
                 (200, Vec::new())
             }
             ("get", path) if path.contains("list-type=2") => (200, self.list(path).into()),
@@ -115,13 +101,9 @@ impl Mock {
         };
         self.requests.push(head);
         let head = format!(
-            "HTTP/1.1 {status} -\r\nconnection: close\r\netag: \"1\"\r\ncontent-length: {}\r\n\
-             last-modified: Tue, 01 Sep 2026 10:00:00 GMT\r\n\r\n",
-            body.len()
+            "{status} -\r\nconnection: close\r\netag: \"1\"\r\nlast-modified: Tue, 01 Sep 2026 10:00:00 GMT"
         );
-        stream
-            .write_all(&[head.as_bytes(), &body].concat())
-            .unwrap();
+        respond_with(stream, &head, body)
     }
 }
 

@@ -6,14 +6,7 @@ use super::*;
 fn nothing_is_left_after_a_restart_a_snapshot_and_a_follower_that_was_away() {
     let mut night = open(|_| {});
     let plan = venue::plan("Hall", 1, 50);
-    let second = NewEvent {
-        name: "Tosca",
-        venue: "Hall",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan: &plan,
-        dedupe: false,
-    };
+    let second = new_event("Tosca", "Hall", 600, &plan);
     let second = night.local.api().open_event(&second).unwrap().event_id;
     let (events, folder) = ([night.event, second], night.local.folder().to_owned());
     let key = night.local.api().partner("Other shop").unwrap().key;
@@ -51,21 +44,12 @@ fn nothing_is_left_after_a_restart_a_snapshot_and_a_follower_that_was_away() {
     let erase = pb::EraseSubjectRequest {
         person: person.clone(),
     };
-    let receipt = rpc!(
-        night,
-        after_sale_service_client::AfterSaleServiceClient.erase_subject,
-        erase
-    )
-    .receipt;
+    let receipt = rpc!(night, AfterSale.erase_subject, erase).unwrap().receipt;
     until("the two that run have scrubbed", || {
         let ask = pb::GetErasureRequest {
             receipt: receipt.clone(),
         };
-        let told = rpc!(
-            night,
-            after_sale_service_client::AfterSaleServiceClient.get_erasure,
-            ask
-        );
+        let told = rpc!(night, AfterSale.get_erasure, ask).unwrap();
         assert!(told.pending_nodes.contains(&3));
         (told.scrubbed_nodes == [1, 2]).then_some(())
     });

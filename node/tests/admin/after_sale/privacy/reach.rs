@@ -80,14 +80,7 @@ fn no_second_master_key_is_made_while_an_event_is_unread() {
 fn each_organiser_has_its_own_subjects_at_the_house() {
     let night = open(|_| {});
     let (api, plan) = (night.local.api(), venue::plan("Tent", 1, 50));
-    let circus = NewEvent {
-        name: "Clowns",
-        venue: "Tent",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan: &plan,
-        dedupe: false,
-    };
+    let circus = new_event("Clowns", "Tent", 600, &plan);
     let circus = api.open_event(&circus).unwrap().event_id;
     api.set_prices(circus, PRICES).unwrap();
     night.staff(

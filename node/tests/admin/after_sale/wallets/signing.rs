@@ -1,9 +1,9 @@
 //! Signing without other programs: Apple's certificates, and short save links against a mock of Google's API.
 
-use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::TcpListener;
 use std::time::Duration;
 
+use mocks::http::{Request, respond};
 use tickets::wallet::{Face, apple, google};
 
 use super::*;
@@ -45,23 +45,11 @@ async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
 
 /// Answers each request with the next status, and returns the requests.
 fn google_mock(listener: &TcpListener, statuses: &[u16]) -> Vec<String> {
-    let answer = |status| {
-        let mut stream = BufReader::new(listener.accept().unwrap().0);
-        let mut request = String::new();
-        while stream.read_line(&mut request).unwrap() > 2 {}
-        let length = request
-            .lines()
-            .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
-        stream
-            .by_ref()
-            .take(length.unwrap())
-            .read_to_string(&mut request)
-            .unwrap();
-        let response = format!(
-            "HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{{\"access_token\": \"granted\"}}"
-        );
-        stream.get_mut().write_all(response.as_bytes()).unwrap();
-        request
+    let answer = |status: &u16| {
+        let (stream, _) = listener.accept().unwrap();
+        let request = Request::read(&stream).unwrap();
+        respond(&stream, *status, r#"{"access_token": "granted"}"#).unwrap();
+        format!("{}{}", request.head, request.text())
     };
     statuses.iter().map(answer).collect()
 }

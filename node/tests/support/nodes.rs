@@ -1,11 +1,14 @@
 //! Real nodes for tests, set up so that a slow or busy machine changes no result.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
 use onsale_api::requests::MoveQueue;
-use tools::local::api::moment_in;
+use tools::local::api::{NewEvent, moment_in};
 use tools::local::{Api, Local, Profile, Settings};
+
+use super::program::ONSALE;
 
 /// Placement and scrubbing advance with the heartbeat. Election timeouts keep their defaults, because a busy machine
 /// exceeds shorter ones.
@@ -19,14 +22,36 @@ pub fn start(nodes: usize, mut base: Config) -> Local {
     base.raft.heartbeat_ms = base.raft.heartbeat_ms.min(HEARTBEAT_MS_MAX);
     // Other tests leave no idle CPU time for the index.
     base.node.background_niceness = 0;
+    start_program(Path::new(ONSALE), nodes, base)
+}
+
+/// Starts a cluster of any build of the program, without adjusting its timing.
+pub fn start_program(program: &Path, nodes: usize, base: Config) -> Local {
     let started = Local::start(Settings {
-        executable: env!("CARGO_BIN_EXE_onsale").into(),
+        executable: program.to_owned(),
         nodes,
         profile: Profile::Default,
         data: None,
         base,
     });
     started.expect("the nodes start")
+}
+
+/// Describes an event that is not in test mode.
+pub fn new_event<'a>(
+    name: &'a str,
+    venue: &'a str,
+    hold_ttl_s: u32,
+    plan: &'a [u8],
+) -> NewEvent<'a> {
+    NewEvent {
+        name,
+        venue,
+        test_mode: false,
+        hold_ttl_s,
+        plan,
+        dedupe: false,
+    }
 }
 
 /// Moves the opening of a waiting room to the next second. A test calls it when everybody has joined the lobby, instead
