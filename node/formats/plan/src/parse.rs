@@ -69,7 +69,7 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanFault> {
 /// A fault with its cause, where somebody took another file for a plan or saved one in another encoding.
 fn explained(mut fault: PlanFault, bytes: &[u8]) -> PlanFault {
     let cause = match bytes.trim_ascii() {
-        [] => "the file is empty",
+        [] => units::message!("import.empty"),
         [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
         _ if std::str::from_utf8(bytes).is_err() => {
             "the text is neither UTF-8 nor UTF-16: save it as UTF-8"

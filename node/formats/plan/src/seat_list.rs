@@ -5,6 +5,8 @@ mod positions;
 
 use std::collections::HashMap;
 
+use units::message;
+
 use self::cells::{Fault, ID, SEAT, X};
 use crate::auditorium::standing_area;
 use crate::bands::Bands;
@@ -57,8 +59,9 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     for line in lines {
         errors.extend(list.add(line).err().map(|fault| error(line.number, fault)));
         if list.listed > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
-            return Err(of_all(format!(
-                "a seat list can have at most {SECTIONS_MAX} sections and {} seats",
+            return Err(of_all(message!(
+                "plan.limit",
+                SECTIONS_MAX,
                 options.seats_max
             )));
         }
@@ -72,7 +75,7 @@ pub fn draw(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         return draw(name, &ranges);
     }
     if list.zones.is_empty() {
-        return Err(of_all("the list has no seats".into()));
+        return Err(of_all(message!("plan.empty").into()));
     }
     let mut plan = Plan {
         name: format!("{name:.100}"),
@@ -161,10 +164,7 @@ impl List {
         }
         let zone = &mut self.zones[section];
         if !zone.areas.is_empty() || entry.places.is_some() && !zone.rows.is_empty() {
-            return Err((
-                cells::SECTION,
-                "a standing area needs a section name of its own".into(),
-            ));
+            return Err((cells::SECTION, message!("plan.standing").into()));
         }
         let band = self.bands.declare(if entry.category.is_empty() {
             &zone.name
@@ -176,7 +176,7 @@ impl List {
             return Ok(());
         }
         if *self.has_positions.get_or_insert(entry.position.is_some()) != entry.position.is_some() {
-            return Err((X, "give x and y for all seats or for none".into()));
+            return Err((X, message!("plan.positions").into()));
         }
         let row = *self
             .rows
@@ -193,12 +193,7 @@ impl List {
                 .seats
                 .insert((section, row, number.to_lowercase()), line.number)
             {
-                return Err((
-                    SEAT,
-                    format!(
-                        "seat {number} of this row is also in line {other}: remove one of them"
-                    ),
-                ));
+                return Err((SEAT, message!("plan.twice", number, other)));
             }
             let id = if entry.id.is_empty() {
                 format!("{section}-{}-{}", row + 1, zone.rows[row].seats.len() + 1)
@@ -206,10 +201,7 @@ impl List {
                 entry.id.clone()
             };
             if let Some(other) = self.ids.insert(id.clone(), line.number) {
-                return Err((
-                    ID,
-                    format!("this ID is also in line {other}: each seat needs its own"),
-                ));
+                return Err((ID, message!("plan.id", other)));
             }
             zone.rows[row].seats.push(Seat {
                 seat_guid: id,

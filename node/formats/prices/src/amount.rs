@@ -5,18 +5,18 @@ mod released;
 
 use domain::price::{AMOUNT_MAX, WHOLE_PPM};
 use units::currency::signs;
+use units::message;
 
 use super::Currency;
 
 const PERCENT_DECIMALS: u32 = 4;
 const SEPARATORS: [char; 4] = ['.', ',', ' ', '\''];
-const INVALID: &str = "is not a valid amount: write it like 65 or 65.00";
 const AMBIGUOUS: &str = "could mean thousands or decimals: write it without a thousands separator, and with a full \
      stop before any decimals";
 
 /// Returns `65`, `65,50 €`, `EUR 1.234,50` or `Fr. 12.–` in minor units.
 pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
-    minor_units(&normalised(text), currency).map_err(|why| format!("{text:?} {why}"))
+    minor_units(&normalised(text), currency).map_err(|why| message!("terms.value", text, why))
 }
 
 /// Works like [`amount`], but also reads `-5`, `€ −5` and the accountant's `(5)` as negative.
@@ -100,7 +100,7 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
     let (mut first, last) = text
         .find(is_digit)
         .zip(text.rfind(is_digit))
-        .ok_or(INVALID)?;
+        .ok_or(message!("terms.amount"))?;
     // The full stop belongs to the number in `$.50`, and to the sign in `Rs.50`.
     if text[..first].ends_with(['.', ','])
         && (text[..first].ends_with(" .") || !signs::is_of(code, &text[..first]))
@@ -137,7 +137,7 @@ fn check_unit(unit: &str, code: &str) -> Result<(), String> {
     } else if unit.contains(['-', '(']) {
         Err("is not a valid amount: it must not be negative".into())
     } else if unit.trim_matches(SEPARATORS).is_empty() {
-        Err(INVALID.into())
+        Err(message!("terms.amount").into())
     } else {
         Err(format!(
             "is not a valid amount in {code}: {unit:?} is not a sign of that currency"
@@ -153,7 +153,7 @@ fn split<'a>(
     has_unit: bool,
 ) -> Result<(&'a str, &'a str), &'static str> {
     if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c)) {
-        return Err(INVALID);
+        return Err(message!("terms.amount"));
     }
     let Some(at) = number.rfind(SEPARATORS) else {
         return Ok((number, ""));

@@ -37,12 +37,7 @@ impl Currency {
 
     /// Returns a message if an amount is not a multiple of the step.
     pub(crate) fn off_step(&self, amount: i64) -> Option<String> {
-        (amount % self.step != 0).then(|| {
-            format!(
-                "{} is not a multiple of `step`, which is {}",
-                self.show(amount),
-                self.show(self.step)
-            )
-        })
+        (amount % self.step != 0)
+            .then(|| units::message!("terms.step", self.show(amount), self.show(self.step)))
     }
 }

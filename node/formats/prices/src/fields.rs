@@ -6,6 +6,7 @@ use std::ops::Range;
 use domain::price::ID_MAX;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+use units::message;
 
 use super::amount::{amount, percent, stored_amount, stored_percent};
 use super::{Currency, Fault, Moment};
@@ -226,7 +227,7 @@ impl<'t> Reader<'t> {
             .ok()
             .filter(|count| allowed.contains(count));
         let (least, most) = (allowed.start, allowed.end - 1);
-        let wrong = || format!("{text:?} is not a whole number from {least} to {most}");
+        let wrong = || message!("terms.count", text, least, most);
         self.taken(value, count.ok_or_else(wrong))
     }
 
@@ -304,7 +305,7 @@ impl<'t> Reader<'t> {
     pub fn id(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.text(value)?;
         let read = match text.len() > ID_MAX {
-            true => Err(format!("{text:?} is longer than {ID_MAX} bytes")),
+            true => Err(message!("terms.long", text, ID_MAX)),
             false => Ok(text),
         };
         self.taken(value, read)
@@ -417,7 +418,7 @@ impl<'a, 'i> Fields<'a, 'i> {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
             if !self.known.iter().chain(&self.released).any(is_known) {
                 let known = self.known.join(", ");
-                reader.fault(at, format!("unknown key {key:?}, expected one of: {known}"));
+                reader.fault(at, message!("terms.key", key, known));
             } else if !seen.insert(key.to_ascii_lowercase()) {
                 reader.warn(
                     at,

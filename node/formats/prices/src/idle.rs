@@ -2,6 +2,7 @@
 //! fares can multiply its prices, and a budget may have been lowered on purpose.
 
 use domain::price::{Kind, Limits, List, Rule, Who};
+use units::message;
 
 use super::list::{Event, PriceList};
 use super::slot::start_of_section;
@@ -23,7 +24,7 @@ impl PriceList {
                 causes
                     .iter()
                     .flatten()
-                    .map(|why| format!("the rule {id:?} gives no discount: {why}")),
+                    .map(|why| message!("terms.idle", id, why)),
             );
         }
         let types = list.types.iter().map(|kind| (&kind.id, &kind.who));
@@ -63,7 +64,7 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
     };
     let kinds = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
     let (all, floor) = (kinds.flat_map(prices), list.terms.floor());
-    let unsold = Some("a ticket type that it needs has no price");
+    let unsold = Some(message!("terms.idle.type"));
     if all.clone().next().is_none() {
         return unsold;
     }
@@ -81,7 +82,7 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
     let least = match &rule.kind {
         Kind::Amount { off: 0 }
         | Kind::Percent { off_ppm: 0 }
-        | Kind::Cheapest { off_ppm: 0, .. } => return Some("`off` is zero"),
+        | Kind::Cheapest { off_ppm: 0, .. } => return Some(message!("terms.idle.zero")),
         Kind::Amount { off } => least(&|_| *off),
         Kind::Percent { off_ppm } | Kind::Cheapest { off_ppm, .. } => least(&|price| {
             ((i128::from(price) * i128::from(*off_ppm) / 1_000_000) as i64 - list.terms.step())
@@ -101,7 +102,7 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
         }
     };
     let Some(least) = least else {
-        return Some("its `price` is not below the list price of its tickets");
+        return Some(message!("terms.idle.price"));
     };
     // A budget of zero is the way to pause a rule.
     let is_short = limits

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use toml::de::DeTable;
+use units::message;
 use units::text::keys;
 
 use crate::Moment;
@@ -57,7 +58,13 @@ pub fn warnings(source: &str, times: Times, moment: Moment) -> Vec<String> {
                 if until_ms <= times.now_ms {
                     reader.fault(
                         value.span(),
-                        format!("`{until}` has passed, so the {what} can no longer be used"),
+                        match table {
+                            "rule" => message!("terms.passed.rule").to_owned(),
+                            "type" => message!("terms.passed.type").to_owned(),
+                            _ => {
+                                format!("`{until}` has passed, so the {what} can no longer be used")
+                            }
+                        },
                     );
                 } else if table == "entry" && Some(until_ms + DAY_MS) < times.starts_ms {
                     reader.fault(value.span(), "the entry rule ends more than a day before the event starts. Check the date");
@@ -70,7 +77,7 @@ pub fn warnings(source: &str, times: Times, moment: Moment) -> Vec<String> {
     }
     for label in labels {
         if spellings(label).iter().any(|key| codes.contains(key)) {
-            reader.fault(label.span(), "this name is also a promo code, so orders and reports reveal the code. If it is secret, use another code");
+            reader.fault(label.span(), message!("terms.secret"));
         }
     }
     let found = reader.faults().into_iter().take(WARNINGS_MAX);

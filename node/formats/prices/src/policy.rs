@@ -220,10 +220,8 @@ impl Reading<'_> {
                 .warn(value.span(), "must be a table, not an empty list");
         }
         if let Some(extra) = values.get(most) {
-            self.reader.fault(
-                extra.span(),
-                format!("too many entries: the limit is {most}"),
-            );
+            self.reader
+                .fault(extra.span(), units::message!("terms.many", most));
         }
         let rows = values.into_iter().take(most).filter_map(|value| {
             let mut fields = self.reader.table(value)?;

@@ -10,6 +10,7 @@ use domain::price::{
 use domain::sale::Sale;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 use units::text::{Names, fold};
 
 use super::fields::lower;
@@ -248,29 +249,20 @@ impl Preview {
         NoPrice(match why {
             Unpriced::UnknownType { at } => unknown(&self.kinds[usize::from(at)], &self.list.types),
             Unpriced::UnknownCode { at } => {
-                format!("unknown promo code {:?}", self.codes[usize::from(at)])
+                message!("terms.code", self.codes[usize::from(at)])
             }
             Unpriced::CodeUsedUp { at } => {
-                format!(
-                    "the promo code {:?} is used up",
-                    self.codes[usize::from(at)]
-                )
+                message!("terms.used", self.codes[usize::from(at)])
             }
             Unpriced::NotSoldHere { category, kind } => {
                 let category = &self.categories[usize::from(category)];
-                format!("{} is not sold in {category}", id(kind))
+                message!("terms.band", id(kind), category)
             }
-            Unpriced::NotNow { kind } => format!("{} is not on sale at that time", id(kind)),
+            Unpriced::NotNow { kind } => message!("terms.time", id(kind)),
             Unpriced::ForOthers { kind } => {
-                format!(
-                    "{} is restricted to certain channels, members or promo codes",
-                    id(kind)
-                )
+                message!("terms.others", id(kind))
             }
-            Unpriced::TooMany { kind, most } => format!(
-                "an order can have at most {most} tickets of type {}",
-                id(kind)
-            ),
+            Unpriced::TooMany { kind, most } => message!("terms.most", most, id(kind)),
             // Each ticket is asked for with its type.
             Unpriced::Uneven { named, tickets } => {
                 format!("{named} ticket types were given for {tickets} tickets")
@@ -331,16 +323,16 @@ fn rule_id(list: &List, rule: u8) -> String {
 /// Says for a person why a rule did not apply.
 pub fn said(why: Skip) -> &'static str {
     match why {
-        Skip::NotOpen => "it needs another channel, member class or promo code",
-        Skip::Time => "it is not valid at this time",
-        Skip::Slot => "the visit starts outside its slot, or has no start time",
-        Skip::Section => "no ticket is in one of its sections or time slots",
-        Skip::MinCount => "too few tickets",
-        Skip::MinTotal => "the order is below its minimum total",
-        Skip::Budget => "its budget, uses or ticket allowance have run out",
+        Skip::NotOpen => message!("terms.skip.open"),
+        Skip::Time => message!("terms.skip.time"),
+        Skip::Slot => message!("terms.skip.slot"),
+        Skip::Section => message!("terms.skip.section"),
+        Skip::MinCount => message!("terms.skip.count"),
+        Skip::MinTotal => message!("terms.skip.total"),
+        Skip::Budget => message!("terms.skip.budget"),
         Skip::UsesPerBuyer => "the buyer has reached its usage limit, or is not identified",
-        Skip::Incomplete => "the order has too few tickets of the required types",
-        Skip::BestOf => "another rule gives a larger discount",
-        Skip::Floor => "it would not lower the price",
+        Skip::Incomplete => message!("terms.skip.types"),
+        Skip::BestOf => message!("terms.skip.best"),
+        Skip::Floor => message!("terms.skip.floor"),
     }
 }

@@ -7,6 +7,7 @@ use domain::price::{
     TicketType,
 };
 use toml::de::DeTable;
+use units::message;
 use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lower};
@@ -86,7 +87,7 @@ fn whole(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<PriceLis
             let id = &read.limits.id;
             let is_same = |other: &Limits| other.id.eq_ignore_ascii_case(id);
             if !id.is_empty() && limits.iter().any(is_same) {
-                reader.fault(value.span(), format!("duplicate rule ID {id:?}"));
+                reader.fault(value.span(), message!("terms.rule", id));
             }
             limits.push(read.limits);
             rules.push(read.rule);
@@ -152,7 +153,7 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
     if let Some(value) = fields.get("step") {
         let step = reader.amount(value, &currency).unwrap_or(1);
         if step == 0 {
-            reader.fault(value.span(), "must be greater than zero");
+            reader.fault(value.span(), message!("money.positive"));
         }
         currency.step = step.max(1);
     }
@@ -213,10 +214,7 @@ fn many<'a, 'i>(
 ) -> Vec<&'a Value<'i>> {
     let values = value.map_or(Vec::new(), |value| reader.list(value));
     if let Some(first) = values.get(max) {
-        reader.fault(
-            first.span(),
-            format!("too many entries: the limit is {max}"),
-        );
+        reader.fault(first.span(), message!("terms.many", max));
     }
     values.into_iter().take(max).collect()
 }

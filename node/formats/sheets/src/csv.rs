@@ -32,9 +32,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
             ReadFieldResult::Field { record_end } => record_end,
             _ if written == 0 => break,
             _ => {
-                return Err(io::Error::other(format!(
-                    "row {line}: a quotation mark is never closed. Close or remove it"
-                )));
+                return Err(io::Error::other(units::message!("import.quote", line)));
             }
         };
         column += 1;

@@ -84,11 +84,9 @@ fn check_cell_count(count: usize) -> io::Result<()> {
 }
 
 fn too_large(limit: &str) -> io::Error {
-    io::Error::other(format!(
-        "the file has more than {limit}. Remove unneeded columns and sheets, or split it"
-    ))
+    io::Error::other(units::message!("import.large", limit))
 }
 
 fn unsupported(what: &str) -> io::Error {
-    io::Error::other(format!("the file is {what}. Save it as CSV or XLSX"))
+    io::Error::other(units::message!("import.format", what))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 
+use units::message;
 use units::text::fold;
 
 use crate::{Cell, Sheet};
@@ -87,7 +88,7 @@ impl Table {
             .min_by_key(|sheet| Reverse(map(header(sheet, &headings), &headings).len()));
         let sheet = sheet.ok_or_else(|| {
             io::Error::other(if sheet_names.is_empty() {
-                "the file is empty"
+                message!("import.empty")
             } else {
                 "the file has no sheet with that name"
             })
@@ -196,16 +197,20 @@ impl<'a> Row<'a> {
     pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
         let ((header, typical), last) = (self.table.widths, self.cells.last()?);
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
-            return Some("the row has too many columns. Put quotation marks around values that contain the separator".into());
+            return Some(message!("import.wide").into());
         }
         let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
         inexact.find_map(|cell| {
-            let (field, _) = self.table.columns.iter().find(|(_, column)| **column == cell.column)?;
+            let (field, _) = self
+                .table
+                .columns
+                .iter()
+                .find(|(_, column)| **column == cell.column)?;
             let text = &cell.text;
             if cell.is_date && !dates.contains(field) {
-                Some(format!("the spreadsheet has turned a value into the date {text:.40}. Format the column as text and enter it again"))
+                Some(message!("import.became_date", text))
             } else if text.starts_with(['=', '#']) {
-                Some(format!("the formula \"{text:.40}\" has no usable result. Replace it with its value"))
+                Some(message!("import.formula", text))
             } else {
                 None
             }

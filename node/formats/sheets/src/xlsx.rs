@@ -300,7 +300,5 @@ fn unescape(text: &str) -> String {
 }
 
 fn damaged(cause: impl std::fmt::Display) -> io::Error {
-    io::Error::other(format!(
-        "the workbook is damaged ({cause}). Save it again, or save it as CSV"
-    ))
+    io::Error::other(units::message!("import.damaged", cause))
 }

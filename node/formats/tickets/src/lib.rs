@@ -32,6 +32,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use rotating::Rotating;
+use units::message;
 
 /// What the codes of an event's tickets are computed from.
 #[derive(Clone)]
@@ -55,17 +56,17 @@ pub struct Said {
 /// Why a code is none of the event's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    #[error("unknown ticket")]
+    #[error("{}", message!("gate.unknown"))]
     Unreadable,
-    #[error("wrong performance, or the barcode is not genuine")]
+    #[error("{}", message!("gate.forged"))]
     Forged,
-    #[error("wrong performance: the ticket is for another event")]
+    #[error("{}", message!("gate.other"))]
     AnotherEvent,
-    #[error("the barcode has expired, or the phone's clock is wrong")]
+    #[error("{}", message!("gate.expired"))]
     Stale,
-    #[error("not a valid ticket number: enter one like 1042-3-KQFMB")]
+    #[error("{}", message!("gate.number"))]
     NoNumber,
-    #[error("wrong performance, or a typing error: check the ticket's date and number")]
+    #[error("{}", message!("gate.typo"))]
     WrongNumber,
 }
 

@@ -14,9 +14,9 @@ pub struct Picture {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PictureError {
-    #[error("the file is not a PNG, JPEG or WebP picture. Convert it to one of these formats")]
+    #[error("{}", units::message!("picture.format"))]
     UnsupportedType,
-    #[error("the picture is damaged or incomplete. Export it again")]
+    #[error("{}", units::message!("picture.damaged"))]
     Damaged,
     #[error("the picture is more than {0} pixels wide or high. Scale it down")]
     TooManyPixels(usize),

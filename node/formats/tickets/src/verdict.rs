@@ -5,6 +5,7 @@
 use domain::check_in::{Bearer, CheckInPolicy, Obstacle, Reason, Scan};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use crate::kit::{Listed, Passage};
 use crate::{Fault, TicketId};
@@ -83,28 +84,18 @@ impl Verdict {
     }
 
     pub fn event_cancelled() -> Verdict {
-        Verdict::refusal(Reason::Canceled, "the event is cancelled")
+        Verdict::refusal(Reason::Canceled, message!("sale.cancelled"))
     }
 
     /// Turns a verdict into a refusal for a document, and keeps what it says of the ticket.
     pub fn but(self, fault: DocumentFault) -> Verdict {
         let (reason, advice) = match fault {
-            DocumentFault::Needed => (
-                DOCUMENT_NEEDED,
-                "enter the attendee's ID document number".into(),
-            ),
-            DocumentFault::Unknown => (
-                "document_unknown",
-                "no ID document is on file: send the attendee to the box office".into(),
-            ),
-            DocumentFault::Differs => (
-                DOCUMENT_DIFFERS,
-                "the ID document does not match the ticket".into(),
-            ),
-            DocumentFault::Locked { wait_s } => (
-                "document_locked",
-                format!("too many failed attempts: try again in {wait_s} s"),
-            ),
+            DocumentFault::Needed => (DOCUMENT_NEEDED, message!("gate.document").into()),
+            DocumentFault::Unknown => ("document_unknown", message!("gate.document.none").into()),
+            DocumentFault::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs").into()),
+            DocumentFault::Locked { wait_s } => {
+                ("document_locked", message!("gate.locked", wait_s))
+            }
         };
         Verdict {
             passes: false,
@@ -126,18 +117,12 @@ impl Verdict {
         let listed = match (found, claim) {
             ([listed], _) => listed,
             ([], Claim::Medium(_)) => {
-                return Verdict::refusal(
-                    Reason::MediumInvalid,
-                    "no ticket is linked to this wristband or card",
-                );
+                return Verdict::refusal(Reason::MediumInvalid, message!("gate.medium"));
             }
             ([], _) if was_issued => {
-                return Verdict::refusal(
-                    Reason::Canceled,
-                    "the ticket was returned, exchanged or resold",
-                );
+                return Verdict::refusal(Reason::Canceled, message!("order.gone"));
             }
-            ([], _) => return Verdict::refusal(Reason::Invalid, "ticket not found"),
+            ([], _) => return Verdict::refusal(Reason::Invalid, message!("gate.missing")),
             (several, _) => {
                 let ids = several
                     .iter()
@@ -145,7 +130,7 @@ impl Verdict {
                 let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
                 return Verdict::refusal(
                     Reason::Ambiguous,
-                    format!("enter one of these ticket numbers: {}", numbers.join(", ")),
+                    message!("gate.several", numbers.join(", ")),
                 );
             }
         };
@@ -168,22 +153,13 @@ impl From<Fault> for Verdict {
 fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passage) -> Verdict {
     if let (Claim::Code(said), Ok(known)) = (claim, listed.id.parse::<TicketId>()) {
         if said.ticket.print != known.print {
-            return Verdict::refusal(
-                Reason::Invalid,
-                "the barcode was issued before the event was reset",
-            );
+            return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }
         if said.ticket.generation != known.generation {
-            return Verdict::refusal(
-                Reason::Revoked,
-                "the ticket was reissued: ask for the new barcode",
-            );
+            return Verdict::refusal(Reason::Revoked, message!("gate.reissued"));
         }
         if listed.is_rotating_only && !said.is_rotating {
-            return Verdict::refusal(
-                Reason::Invalid,
-                "only the rotating code is valid: ask for the mobile ticket",
-            );
+            return Verdict::refusal(Reason::Invalid, message!("gate.rotating"));
         }
     }
     let mut scan = Scan::from(passage);
@@ -197,10 +173,7 @@ fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passag
         return passes;
     }
     if listed.is_blocked {
-        return Verdict::refusal(
-            Reason::Blocked,
-            "the ticket is up for resale, its payment is disputed, or its group is incomplete",
-        );
+        return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
     let bearer = Bearer {
         kind: &listed.kind,
@@ -215,41 +188,47 @@ fn judge(claim: &Claim, listed: &Listed, entry: &CheckInPolicy, passage: &Passag
     }
 }
 
+fn any_of(choices: &[impl ToString]) -> String {
+    let choices = choices.iter().map(ToString::to_string);
+    let joined = choices.reduce(|one, other| message!("gate.or", one, other));
+    joined.unwrap_or_default()
+}
+
 fn advice(obstacle: Obstacle, entry: &CheckInPolicy, before: &[Scan], now_ms: u64) -> String {
     let span = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
-        seconds @ ..120 => format!("{seconds} s"),
-        seconds @ ..7_200 => format!("{} min", seconds / 60),
-        seconds @ ..172_800 => format!("{} h", seconds / 3_600),
-        seconds => format!("{} days", seconds / 86_400),
+        seconds @ ..120 => message!("duration.seconds", seconds),
+        seconds @ ..7_200 => message!("duration.minutes", seconds / 60),
+        seconds @ ..172_800 => message!("duration.hours", seconds / 3_600),
+        seconds => message!("duration.days", seconds / 86_400),
     };
     let last = before.iter().rfind(|scan| scan.is_entry());
     let entered = last.map_or_else(String::new, |last| {
-        format!("entered at {}, {} ago", last.gate, span(last.at_ms))
+        message!("gate.entered", last.gate, span(last.at_ms))
     });
     match obstacle {
-        Obstacle::Door { way } => format!("go to {}", entry.ways[way].doors.join(" or ")),
-        Obstacle::Pause { until_ms } => format!("{entered}; may enter again in {}", span(until_ms)),
-        Obstacle::Early { from_ms } => format!("entry begins in {}", span(from_ms)),
-        Obstacle::Inside => format!("{entered} and has not left"),
-        Obstacle::UsedToday => format!("{entered}; no more entries today"),
+        Obstacle::Door { way } => message!("gate.door", any_of(&entry.ways[way].doors)),
+        Obstacle::Pause { until_ms } => message!("gate.pause", entered, span(until_ms)),
+        Obstacle::Early { from_ms } => message!("gate.early", span(from_ms)),
+        Obstacle::Inside => message!("gate.inside", entered),
+        Obstacle::UsedToday => message!("gate.today", entered),
         Obstacle::Weekday { weekdays } => {
             let days = [
-                "Monday",
-                "Tuesday",
-                "Wednesday",
-                "Thursday",
-                "Friday",
-                "Saturday",
-                "Sunday",
+                message!("weekday.monday"),
+                message!("weekday.tuesday"),
+                message!("weekday.wednesday"),
+                message!("weekday.thursday"),
+                message!("weekday.friday"),
+                message!("weekday.saturday"),
+                message!("weekday.sunday"),
             ];
             let days: Vec<&str> = (0..7)
                 .filter(|bit| weekdays >> bit & 1 == 1)
                 .map(|bit| days[bit])
                 .collect();
-            format!("valid only on {}", days.join(" or "))
+            message!("gate.days", any_of(&days))
         }
         Obstacle::Used => entered,
-        Obstacle::Late { until_ms } => format!("entry ended {} ago", span(until_ms)),
-        Obstacle::NoWay => "this ticket type and section are not valid for entry".into(),
+        Obstacle::Late { until_ms } => message!("gate.late", span(until_ms)),
+        Obstacle::NoWay => message!("gate.way").into(),
     }
 }

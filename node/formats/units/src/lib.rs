@@ -4,5 +4,7 @@ pub mod currency;
 pub mod duration;
 pub mod email;
 pub mod file;
+#[doc(hidden)]
+pub mod message;
 pub mod phone;
 pub mod text;

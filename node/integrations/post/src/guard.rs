@@ -56,7 +56,7 @@ impl Guard {
     /// Judges a literal address at once. A name is judged whenever it is resolved.
     pub fn new(host: &str, port: u16, inside: &Inside) -> Result<Self, String> {
         let name = ServerName::try_from(host.to_owned())
-            .map_err(|_| format!("{host:?} is not a valid host name"))?;
+            .map_err(|_| units::message!("smtp.host", host))?;
         let guard = Self {
             host: name,
             port,

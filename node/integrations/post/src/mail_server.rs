@@ -24,11 +24,11 @@ impl MailServer<'_> {
         let guard = Guard::new(self.host, self.port, &Inside::read(allow_private)?)
             .map_err(|why| format!("host: {why}"))?;
         if self.security == Security::Plain && !guard.is_named() {
-            return Err("security: only an operator can allow a server without encryption. Choose STARTTLS or TLS".into());
+            return Err(units::message!("smtp.plain").into());
         }
         let from = Mailbox::read(self.sender)
             .filter(|from| !from.needs_utf8())
-            .ok_or("sender: is not a valid email address, such as tickets@theatre.example")?;
+            .ok_or(units::message!("smtp.sender"))?;
         let config = DestinationConfig {
             name: name.into(),
             carries: Carries::Mail,

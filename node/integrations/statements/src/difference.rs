@@ -22,7 +22,7 @@ pub struct Difference {
     pub action: &'static str,
 }
 
-/// The kinds of fault. docs/how-to/reconciliation.md defines each.
+/// The kinds of fault. docs/finance/accounting.md defines each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DifferenceKind {

@@ -43,7 +43,7 @@ pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -
 
 fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<()> {
     match file.fill_buf()? {
-        [] => Err(io::Error::other("the file is empty")),
+        [] => Err(io::Error::other(units::message!("import.empty"))),
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
         [b'P', b'K', 3, 4, ..] => unzip(file, context),
         [0xd0, 0xcf, 0x11, 0xe0, ..] | [b'%', b'P', b'D', b'F', ..] => Err(io::Error::other(

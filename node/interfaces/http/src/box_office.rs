@@ -62,7 +62,7 @@ fn order(call: &Call) -> Result<OrderId, Problem> {
 
 pub(crate) fn place(call: &Call) -> Result<u16, Problem> {
     let place = call.number::<u16>("place")?.checked_sub(1);
-    place.ok_or_else(|| Problem::bad_request("place: must be 1 or more"))
+    place.ok_or_else(|| Problem::bad_request(format!("place: {}", units::message!("input.one"))))
 }
 
 async fn tariff(call: Call) -> Response {

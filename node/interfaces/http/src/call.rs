@@ -363,6 +363,7 @@ impl Call {
         };
         let work = within(self.traced(), work);
         let work = author::within(recording::author(&self.request), work);
+        let work = units::message::Collector::current().scope(work);
         let recorder = Recorder::of(&self.request);
         let task = self.app.runtime.spawn(async move {
             let answer = work.await;

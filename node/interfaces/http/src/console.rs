@@ -120,6 +120,8 @@ mod tests {
         for directory in ["text/en/", "text/zh/"] {
             let files = read(|name| name.starts_with(directory));
             let mut defined: Vec<String> = files.flat_map(|file| keys(&file)).collect();
+            // The English of these is in the catalogue of `units::message`.
+            defined.retain(|key| !key.starts_with("detail."));
             defined.sort();
             let differing = defined
                 .iter()

@@ -35,6 +35,7 @@ mod live;
 mod login;
 mod mail_server;
 mod master_key;
+mod message_ids;
 mod metrics;
 mod moves;
 mod nodes;

@@ -51,9 +51,7 @@ pub async fn log_in(app: Data<AppState>, Small(body): Small) -> Response {
     let asked =
         asked.map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
     let admin = Arc::clone(&app.admin);
-    let work = app
-        .runtime
-        .spawn(async move { admin.log_in(asked.name, asked.password, OF_PEOPLE).await });
+    let work = app.spawn(async move { admin.log_in(asked.name, asked.password, OF_PEOPLE).await });
     let (token, ends_ms) = work.await.map_err(broke_off)??;
     Ok(unkept().json(LoggedIn {
         token,
@@ -105,9 +103,7 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Small(body): Sm
         .and_then(basic)
         .unwrap_or((grant.client_id, grant.client_secret));
     let admin = Arc::clone(&app.admin);
-    let work = app
-        .runtime
-        .spawn(async move { admin.exchange(&client_id, &secret, OF_PROGRAMS).await });
+    let work = app.spawn(async move { admin.exchange(&client_id, &secret, OF_PROGRAMS).await });
     match work.await.map_err(broke_off)? {
         Ok((token, ends_ms)) => {
             let left_s = ends_ms.saturating_sub(app.admin.now_ms()) / 1000;

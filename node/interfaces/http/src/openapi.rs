@@ -15,6 +15,7 @@ use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
 use crate::aliases;
+use crate::message_ids::MessageId;
 use crate::route_table::{About, RouteTable, Row};
 
 const SCHEMAS: &str = "/components/schemas";
@@ -53,7 +54,9 @@ pub(crate) fn document(rows: &RouteTable) -> Value {
     }
     parts.dedup();
     let problem = schemas.outputs.subschema_for::<Problem>();
+    let message_ids = schemas.outputs.subschema_for::<Vec<MessageId>>();
     let mut named = schemas.outputs.take_definitions(true);
+    named["Problem"]["properties"]["message_ids"] = message_ids.into();
     for schema in named.values_mut().filter_map(Value::as_object_mut) {
         // A later version may add fields.
         schema.retain(|key, value| key != "additionalProperties" || *value != false);

@@ -51,9 +51,7 @@ async fn pair(app: Data<AppState>, Small(body): Small) -> Response {
     let request: PairPhone = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must contain `code` and `device`"))?;
     let admin = app.admin.clone();
-    let paired = app
-        .runtime
-        .spawn(async move { pairing::pair(&admin, request).await });
+    let paired = app.spawn(async move { pairing::pair(&admin, request).await });
     let paired = paired.await.map_err(broke_off)??;
     Ok(unkept().json(paired))
 }

@@ -165,7 +165,10 @@ async fn observe(
     let begun = Instant::now();
     crate::aliases::rewrite(&mut request);
     let traced = trace(&request);
-    let mut response = crate::call::recording::close(next.call(request).await?).await;
+    let collector = units::message::Collector::default();
+    let handled = collector.clone().scope(async { next.call(request).await });
+    let response = crate::call::recording::close(handled.await?).await;
+    let mut response = crate::message_ids::attach(response.map_into_boxed_body(), &collector);
     if let Some(traced) = &traced {
         finish(traced, &mut response);
     }

@@ -20,7 +20,7 @@ use onsale_api::series::{
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_auth::role::Right::*;
-use onsale_engine::forward::{Hop, HopFailure};
+use onsale_engine::forward::{Hop, HopFailure, MESSAGE_IDS_HEADER};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -290,6 +290,7 @@ impl Job {
             path_and_query: format!("/v1/events{path}"),
             headers: vec![
                 self.credentials.clone(),
+                (MESSAGE_IDS_HEADER.into(), "1".into()),
                 ("idempotency-key".into(), id_text(key.0)),
             ],
             body,
@@ -300,10 +301,12 @@ impl Job {
         let response = self.app.forward.send(&address, hop).await.map_err(failed)?;
         let is_success = response.status < 300;
         let parts: Vec<Bytes> = response.into_stream().try_collect().await.map_err(failed)?;
+        let body = parts.concat();
+        crate::message_ids::adopt(&body);
         if is_success {
-            return Ok(parts.concat());
+            return Ok(body);
         }
-        Err(serde_json::from_slice::<Problem>(&parts.concat())
+        Err(serde_json::from_slice::<Problem>(&body)
             .unwrap_or_else(internal)
             .into())
     }

@@ -118,7 +118,7 @@ async fn begin(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
         || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
     let asked: SignIn = serde_json::from_slice(&body).map_err(|_| wrong())?;
     let admin = Arc::clone(&app.admin);
-    let work = app.runtime.spawn(async move {
+    let work = app.spawn(async move {
         match (asked.key, asked.name, asked.password, asked.link) {
             (Some(key), None, None, None) => admin.session_by_key(key.trim(), OF_PEOPLE).await,
             (None, Some(name), Some(password), None) => {

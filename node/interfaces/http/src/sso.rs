@@ -76,9 +76,7 @@ async fn start(request: HttpRequest, app: Data<AppState>, Small(body): Small) ->
         app.admin.clone(),
         secret_body(&request, &body, "`provider` and `console_url`")?,
     );
-    let work = app
-        .runtime
-        .spawn(async move { admin.start_sign_on(body).await });
+    let work = app.spawn(async move { admin.start_sign_on(body).await });
     Ok(unkept().json(work.await.map_err(broke_off)??))
 }
 
@@ -95,8 +93,6 @@ async fn finish(request: HttpRequest, app: Data<AppState>, Small(body): Small) -
         app.admin.clone(),
         secret_body(&request, &body, "`start`, `secret` and `response`")?,
     );
-    let work = app
-        .runtime
-        .spawn(async move { admin.finish_sign_on(body, OF_PEOPLE).await });
+    let work = app.spawn(async move { admin.finish_sign_on(body, OF_PEOPLE).await });
     signed_in(&request, &app.admin, &work.await.map_err(broke_off)??.0)
 }

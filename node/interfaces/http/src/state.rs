@@ -12,6 +12,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
+use units::message::Collector;
 
 use crate::metrics::HttpMetrics;
 
@@ -77,5 +78,13 @@ impl AppState {
             .random();
         let key = uuid::Builder::from_unix_timestamp_millis(self.admin.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
+    }
+
+    /// Continues the current request on the main runtime.
+    pub(crate) fn spawn<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> tokio::task::JoinHandle<T> {
+        self.runtime.spawn(Collector::current().scope(work))
     }
 }

@@ -76,9 +76,7 @@ async fn set_password(request: HttpRequest, app: Data<AppState>, Small(body): Sm
         "`new_password`, and either `token` or `name` with `password`",
     )?;
     let admin = app.admin.clone();
-    let work = app
-        .runtime
-        .spawn(async move { admin.set_password(body, OF_PEOPLE).await });
+    let work = app.spawn(async move { admin.set_password(body, OF_PEOPLE).await });
     signed_in(&request, &app.admin, &work.await.map_err(broke_off)??.0)
 }
 
@@ -93,8 +91,7 @@ async fn forgot_password(
     Small(body): Small,
 ) -> Response {
     let (admin, body) = (app.admin.clone(), secret_body(&request, &body, "`email`")?);
-    app.runtime
-        .spawn(async move { admin.forgot_password(body) })
+    app.spawn(async move { admin.forgot_password(body) })
         .await
         .map_err(broke_off)??;
     Ok(HttpResponse::NoContent().finish())

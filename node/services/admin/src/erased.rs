@@ -1,5 +1,5 @@
 //! Hides the types of closures and their results from tasks and channels, which would otherwise be compiled again for
-//! each of a hundred callers.
+//! each of a hundred callers. The closures add their messages to those of the calling request.
 
 use std::any::Any;
 
@@ -9,6 +9,7 @@ use domain::Sale;
 use futures::future::BoxFuture;
 use onsale_api::problem::{Problem, Reason};
 use tokio::task::{JoinError, JoinHandle};
+use units::message::Collector;
 
 type Value = Box<dyn Any + Send>;
 type Read = Box<dyn FnOnce(&Sale, u64) -> Value + Send>;
@@ -39,11 +40,13 @@ pub(crate) async fn read_now<T: Send + 'static>(
 }
 
 fn spawn_boxed(work: Box<dyn FnOnce() -> Value + Send>) -> JoinHandle<Value> {
-    tokio::task::spawn_blocking(work)
+    let collector = Collector::current();
+    tokio::task::spawn_blocking(move || collector.run(work))
 }
 
 fn read_boxed(replica: &SaleHandle, read: Read) -> BoxFuture<'_, Result<Value, ReadFailure>> {
-    Box::pin(replica.read_now(read))
+    let collector = Collector::current();
+    Box::pin(replica.read_now(move |sale, now_ms| collector.run(|| read(sale, now_ms))))
 }
 
 fn downcast<T: 'static>(value: Value) -> T {

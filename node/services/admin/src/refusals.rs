@@ -225,7 +225,16 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         | MapRejection::BadPlacement
         | MapRejection::BadSaleState => Reason::Conflict,
     };
-    Problem::new(reason, rejection.to_string())
+    let id = match rejection {
+        MapRejection::HallChanged => "plan.changed",
+        MapRejection::HallQuotaExceeded => "plan.quota",
+        MapRejection::PaymentPlatformInUse => "accounts.platform",
+        MapRejection::TillClosed => "till.closed",
+        MapRejection::TillLimitReached => "till.limit",
+        MapRejection::TillAlreadyOpen => "till.name",
+        _ => return Problem::new(reason, rejection.to_string()),
+    };
+    Problem::new(reason, units::message::tag(id, &rejection.to_string()))
 }
 
 #[cfg(test)]

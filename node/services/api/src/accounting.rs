@@ -134,7 +134,10 @@ impl LocalPeriod {
         };
         let period = read("from", &self.from, 0)?..read("until", &self.until, u64::MAX)?;
         if period.end < period.start {
-            return Err(Problem::bad_request("until: must not be before from"));
+            return Err(Problem::bad_request(format!(
+                "until: {}",
+                units::message!("input.range")
+            )));
         }
         Ok(period)
     }

@@ -185,10 +185,9 @@ impl ConvertedPlan {
             plan.name = name;
         }
         if report.duplicate_seats > 0 {
-            report.warnings.push(format!(
-                "{} seats shared their IDs, and were given unique ones",
-                report.duplicate_seats
-            ));
+            report
+                .warnings
+                .push(units::message!("plan.ids", report.duplicate_seats));
         }
         Ok(ConvertedPlan {
             plan: to_raw_value(&plan).map_err(internal)?,
@@ -198,7 +197,7 @@ impl ConvertedPlan {
 }
 
 fn too_large() -> Problem {
-    let why = "a hall can take 3 MiB when compressed, and its drawing 16 MiB before that. Use a smaller background picture";
+    let why = units::message!("plan.large");
     Problem::new(Reason::TooLarge, why)
 }
 

@@ -74,9 +74,7 @@ impl MailServer {
             ));
         }
         if username.is_empty() && !self.password.is_empty() {
-            return Err(Problem::bad_request(
-                "username: is required with a password",
-            ));
+            return Err(Problem::bad_request(units::message!("smtp.username")));
         }
         let security = match self.security {
             MailSecurity::Starttls => pb::MailSecurity::Starttls,

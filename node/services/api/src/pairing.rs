@@ -96,14 +96,10 @@ impl CreatePairing {
         self.events.sort_unstable();
         self.events.dedup();
         if !(1..=EVENTS_MAX).contains(&self.events.len()) {
-            return Err(Problem::bad_request(
-                "choose 1 to 200 performances for the phone",
-            ));
+            return Err(Problem::bad_request(units::message!("pairing.events")));
         }
         if self.doors.len() > DOORS_MAX {
-            return Err(Problem::bad_request(
-                "a phone has at most 20 doors. List none to allow every door",
-            ));
+            return Err(Problem::bad_request(units::message!("pairing.doors")));
         }
         // A phone without doors may use its name as that of its gate.
         self.name = gate_name("name", &self.name)?.to_owned();

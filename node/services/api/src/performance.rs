@@ -122,8 +122,8 @@ fn check(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), Proble
         format!("ends_at: must be after the start, {}", zone.show(start_ms))
     } else if let Some(last_ms) = last_ms.filter(|last_ms| *last_ms <= opens_ms) {
         format!(
-            "sale_opens_at: must be before the sale closes, {}. Open it earlier, or set a later sale_closes_at",
-            zone.show(last_ms)
+            "sale_opens_at: {}",
+            units::message!("terms.closing", zone.show(last_ms))
         )
     } else {
         return Ok(());

@@ -6,6 +6,7 @@ use domain::ids::SeatRef;
 use domain::rejection::{Fact, PassFault, Phase, Rejection, Retry};
 use proto::channel::v1 as pb;
 use proto::channel::v1::RejectionReason;
+use units::message;
 
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
@@ -27,14 +28,10 @@ pub fn sentence(rejection: Rejection) -> Cow<'static, str> {
         }
         Rejection::SeatTaken { seat, count, .. } => in_the_seat(seat, count, "held or sold"),
         Rejection::SeatBlocked { seat, count, .. } => in_the_seat(seat, count, "not for sale"),
-        Rejection::SoldOut { free: 0, held, .. } if held > 0 => {
-            format!("no matching seats are available; {held} are held and may be released").into()
-        }
-        Rejection::SoldOut { free: 0, .. } => "no matching seats are left".into(),
-        Rejection::SoldOut { free, .. } => {
-            format!("not enough matching seats ({free} available): request fewer").into()
-        }
-        _ => sentence.into(),
+        Rejection::SoldOut { free: 0, held, .. } if held > 0 => message!("seats.held", held).into(),
+        Rejection::SoldOut { free: 0, .. } => message!("seats.gone").into(),
+        Rejection::SoldOut { free, .. } => message!("seats.few", free).into(),
+        _ => message::tag(name(rejection), sentence).into(),
     }
 }
 

@@ -25,6 +25,8 @@ mod shedding;
 mod tickets;
 mod waiting_room;
 
+use units::message;
+
 use crate::problem::Problem;
 use crate::timestamp;
 
@@ -106,11 +108,11 @@ pub fn moment(field: &str, text: &str) -> Result<i64, Problem> {
 /// A name people read: not longer than a line, without control characters.
 pub fn text(field: &str, text: &str, required: bool) -> Result<(), Problem> {
     let why = if required && text.trim().is_empty() {
-        "must not be empty"
+        message!("input.empty")
     } else if text.chars().count() > TEXT_CHARS_MAX {
-        "must be 200 characters or fewer"
+        message!("input.long")
     } else if text.contains(units::text::is_forbidden) {
-        "must not contain control characters"
+        message!("input.control")
     } else {
         return Ok(());
     };

@@ -152,7 +152,7 @@ impl Caller {
 pub enum Refused {
     #[error("no API key: send the metadata `authorization: Bearer <api key>`")]
     Missing,
-    #[error("the API key is not valid")]
+    #[error("{}", units::message!("api.key"))]
     Invalid,
     #[error("the API key or token has expired. Request a new one")]
     Ended,

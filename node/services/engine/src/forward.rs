@@ -22,11 +22,16 @@ use crate::trace::{STATE_HEADER, TRACE_HEADER};
 /// Marks a request that came over a hop.
 pub const HOP_HEADER: &str = "x-onsale-hop";
 
+/// Asks for `message_ids` in a successful response too.
+#[doc(hidden)]
+pub const MESSAGE_IDS_HEADER: &str = "x-onsale-message-ids";
+
 /// Names the key whose certificate another node has seen; believed of nodes only.
 pub const CALLER_HEADER: &str = "x-onsale-for";
 
 /// Headers that travel with a request.
-const REQUEST_HEADERS: [&str; 7] = [
+const REQUEST_HEADERS: [&str; 8] = [
+    MESSAGE_IDS_HEADER,
     "last-event-id",
     "authorization",
     "content-type",

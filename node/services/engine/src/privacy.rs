@@ -1,7 +1,7 @@
 //! Personal data at the node's edge: sealed before it enters the log, opened only for a caller who may see it.
 //!
 //! Sales keep the envelopes (`domain::vault`), and `cluster` scrubs the files after an erasure. The manual is
-//! `docs/how-to/personal-data.md`.
+//! `docs/organiser/personal-data.md`.
 
 mod config;
 mod decryptor;

@@ -4,6 +4,7 @@ use domain::price::{List, TICKETS_MAX};
 use onsale_api::privacy::Person;
 use prices::Currency;
 use sheets::Row;
+use units::message;
 use units::text::{fold, is_forbidden};
 
 use crate::report::Fault;
@@ -34,16 +35,10 @@ pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
 pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, Fault> {
     let text = Vec::from_iter(value(row, field).split_whitespace()).join(" ");
     if text.len() > TEXT_BYTES_MAX {
-        return Err((
-            field,
-            format!("the value is longer than {TEXT_BYTES_MAX} bytes. Shorten it"),
-        ));
+        return Err((field, message!("import.long", TEXT_BYTES_MAX)));
     }
     if text.contains(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER) {
-        return Err((
-            field,
-            "the value has an unreadable character. Correct it, and save the file as XLSX".into(),
-        ));
+        return Err((field, message!("import.unreadable").into()));
     }
     Ok(text)
 }
@@ -62,12 +57,7 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Fa
         && text.contains(['+', '.', ','])
         && text.replace(',', ".").parse::<f64>().is_ok();
     if is_scientific || is_number && (text.len() > 15 || !is_digits(text)) {
-        return Err((
-            field,
-            format!(
-                "the spreadsheet has rounded \"{text:.40}\". Export the file again, with this column as text"
-            ),
-        ));
+        return Err((field, message!("import.rounded", text)));
     }
     Ok(text)
 }
@@ -85,10 +75,7 @@ pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>,
             Ok(count @ 0..=TICKETS_MAX) => Ok(Some(count)),
             _ => Err((
                 field,
-                format!(
-                    "\"{:.40}\" is not a whole number from 0 to {TICKETS_MAX}",
-                    row.text(field)
-                ),
+                message!("import.count", row.text(field), TICKETS_MAX),
             )),
         },
     }
@@ -124,18 +111,11 @@ pub(crate) fn amount(
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
         Ok(_) => Err((
             field,
-            format!(
-                "\"{text:.40}\" is not a multiple of the price step, {}",
-                currency.show(currency.step)
-            ),
+            message!("import.step", text, currency.show(currency.step)),
         )),
         Err(_) => Err((
             field,
-            format!(
-                "\"{text:.40}\" is not an amount in {}. Write it like {}",
-                currency.code,
-                currency.show(1_250)
-            ),
+            message!("import.amount", text, currency.code, currency.show(1_250)),
         )),
     }
 }
@@ -150,12 +130,7 @@ pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, Fault> {
     } else if is_in(VOID) {
         Ok(true)
     } else {
-        Err((
-            "status",
-            format!(
-                "the status \"{text:.40}\" does not say whether the row is valid. Change it to paid or cancelled"
-            ),
-        ))
+        Err(("status", message!("import.status", text)))
     }
 }
 
@@ -169,12 +144,7 @@ pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, Fault> {
     } else if is_in(DECLINED) {
         Ok(true)
     } else {
-        Err((
-            "rsvp",
-            format!(
-                "\"{text:.40}\" does not say whether the guest is coming. Change it to yes or no, or leave this column out"
-            ),
-        ))
+        Err(("rsvp", message!("import.rsvp", text)))
     }
 }
 
@@ -185,16 +155,10 @@ pub(crate) fn person(row: &Row<'_>) -> Result<Person, Fault> {
     }
     let (mail, phone) = (line(row, "email")?, line(row, "phone")?);
     if !mail.is_empty() && units::email::to_ascii(&mail).is_err() {
-        return Err((
-            "email",
-            format!("\"{mail:.60}\" is not an email address. Correct it, or leave the cell empty"),
-        ));
+        return Err(("email", message!("import.email", mail)));
     }
     if !phone.is_empty() && units::phone::read(&phone).is_err() {
-        return Err((
-            "phone",
-            format!("\"{phone:.40}\" is not a phone number. Correct it, or leave the cell empty"),
-        ));
+        return Err(("phone", message!("import.phone", phone)));
     }
     Ok(Person {
         name,

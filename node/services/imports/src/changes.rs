@@ -14,6 +14,7 @@ use onsale_api::problem::Problem;
 use onsale_engine::privacy::Master;
 use plan::names::{Numbered, named};
 use proto::channel::v1::SeatMap;
+use units::message;
 
 use crate::file::Performance;
 use crate::report::{Fault, ImportReport};
@@ -60,9 +61,7 @@ pub(crate) fn single(seat: SeatRef) -> SeatRun {
 }
 
 pub(crate) fn too_many() -> String {
-    format!(
-        "one import can have {PLACES_MAX} tickets or seats over all performances. Split the file"
-    )
+    message!("import.many_places", PLACES_MAX)
 }
 
 /// Returns each event by its ID, with the index of its seats. Equal plans share one.
@@ -99,13 +98,7 @@ pub(crate) fn taken(map: &SeatMap, performance: &Performance, seat: SeatRef) -> 
         },
     );
     let name = names.first().map(ToString::to_string).unwrap_or_default();
-    (
-        "seat",
-        format!(
-            "{name} is already sold, held or blocked for {}. Release it, or choose another seat",
-            label(performance)
-        ),
-    )
+    ("seat", message!("import.taken", name, label(performance)))
 }
 
 impl Planned {
@@ -147,10 +140,7 @@ impl Changes {
             let planned =
                 Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
             if sale.desk().fate == EventStatus::Cancelled && !planned.is_empty() {
-                report.refuse(format!(
-                    "the performance {} is cancelled. Leave it out",
-                    label(&performance)
-                ));
+                report.refuse(message!("import.cancelled", label(&performance)));
             }
             for (at, rejection) in sale.rehearse_import(planned.iter().map(|it| &it.item)) {
                 let Planned { row, seat_rows, .. } = planned[at];
@@ -162,13 +152,9 @@ impl Changes {
                             .map_or(row, |(_, row)| row);
                         report.fail(*row, taken(&map, &performance, seat));
                     }
-                    Rejection::SoldOut { .. } => report.fail(
-                        *row,
-                        (
-                            "",
-                            format!("too few places are available for {}", label(&performance)),
-                        ),
-                    ),
+                    Rejection::SoldOut { .. } => {
+                        report.fail(*row, ("", message!("import.full", label(&performance))))
+                    }
                     other => report.fail(*row, ("", Problem::rejected(other).detail)),
                 }
             }

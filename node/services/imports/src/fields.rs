@@ -1,5 +1,7 @@
 //! The fields of each kind of import, and the headings by which their columns are recognised.
 
+use units::message;
+
 use crate::request::ImportKind;
 
 /// A name, and other headings that mean it, the best first.
@@ -51,13 +53,13 @@ pub(crate) fn of(kind: ImportKind) -> &'static [Field] {
 pub(crate) fn missing(kind: ImportKind, has: impl Fn(&str) -> bool) -> Option<&'static str> {
     use ImportKind::*;
     Some(match kind {
-        HouseSeats if !has("seat") && !has("row") => "choose the column with the seats",
-        Guests if !has("name") && !has("first_name") => "choose the column with the names",
+        HouseSeats if !has("seat") && !has("row") => message!("import.need_seats"),
+        Guests if !has("name") && !has("first_name") => message!("import.need_names"),
         Orders | SeasonTickets if !has("order") && !has("barcode") && !has("seat") => {
-            "choose the column with the order numbers, the barcodes or the seats"
+            message!("import.need_orders")
         }
-        PromoCodes | Vouchers if !has("code") => "choose the column with the codes",
-        Vouchers if !has("balance") => "choose the column with the balances",
+        PromoCodes | Vouchers if !has("code") => message!("import.need_codes"),
+        Vouchers if !has("balance") => message!("import.need_balances"),
         _ => return None,
     })
 }

@@ -7,6 +7,7 @@ use jiff::civil::{Date, DateTime};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
 use sheets::{Options, Row, Table};
+use units::message;
 
 use crate::dates::Spelled;
 use crate::fields::{self, Field};
@@ -61,9 +62,7 @@ pub(crate) fn read_table(
     let table = Table::read(bytes, fields, &options)
         .map_err(|error| Problem::bad_request(error.to_string()))?;
     if table.rows().len() > ROWS_MAX {
-        return Err(Problem::bad_request(format!(
-            "the file has more than {ROWS_MAX} rows. Split it"
-        )));
+        return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
     }
     Ok(table)
 }
@@ -106,10 +105,7 @@ impl File {
         match kind {
             ImportKind::SeasonTickets | ImportKind::HouseSeats if !is_dated => file.select(now)?,
             ImportKind::Orders | ImportKind::Guests if !is_dated && file.performances.len() > 1 => {
-                file.report.notes.push(
-                    "No column has the performance's date, so all rows are for this performance."
-                        .into(),
-                );
+                file.report.notes.push(message!("import.undated").into());
             }
             _ => {}
         }
@@ -166,11 +162,9 @@ impl File {
                 .collect();
         }
         if is_season && !(2..=EVENTS_MAX).contains(&self.selected.len()) {
-            self.report.refuse(format!(
-                "a season ticket needs 2 to {EVENTS_MAX} performances of one series or season"
-            ));
+            self.report.refuse(message!("import.season", EVENTS_MAX));
         } else if self.selected.is_empty() {
-            self.report.refuse("choose at least one performance");
+            self.report.refuse(message!("import.need_performance"));
         }
         self.report.performances =
             Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
@@ -208,20 +202,10 @@ impl File {
                     return Ok(Some(None));
                 }
                 let text = text(&row);
-                let spelled = dates[&text].ok_or_else(|| {
-                    (
-                        field,
-                        format!("\"{text}\" is not a date. Write it like 2027-02-13"),
-                    )
-                })?;
+                let spelled = dates[&text].ok_or_else(|| (field, message!("import.date", text)))?;
                 let Some(date) = spelled.date(order) else {
                     report.has_ambiguous_dates = true;
-                    return Err((
-                        field,
-                        format!(
-                            "\"{text}\" can be read in two ways. Choose whether the day or the month comes first"
-                        ),
-                    ));
+                    return Err((field, message!("import.date_order", text)));
                 };
                 if is_expiry {
                     return Ok((date >= today).then_some(None));
@@ -231,16 +215,8 @@ impl File {
                 match found[..] {
                     [event_id] => Ok(Some(Some(event_id))),
                     [] if self.query.skip_other_dates => Ok(None),
-                    [] => Err((
-                        field,
-                        format!(
-                            "no performance starts on \"{text}\". Correct the date, or skip other dates"
-                        ),
-                    )),
-                    _ => Err((
-                        field,
-                        format!("several performances start on \"{text}\". Add the time"),
-                    )),
+                    [] => Err((field, message!("import.no_performance", text))),
+                    _ => Err((field, message!("import.performances", text))),
                 }
             };
             match accept() {
@@ -251,9 +227,9 @@ impl File {
         }
         report.note_rows(
             if is_expiry {
-                "Expired vouchers are skipped"
+                "import.expired"
             } else {
-                "Other dates are skipped"
+                "import.other_dates"
             },
             &skipped,
         );
@@ -305,10 +281,7 @@ fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), Fault> {
             .iter()
             .find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
     {
-        return Err((
-            *field,
-            format!("the value is longer than {CELL_BYTES_MAX} bytes. Shorten it"),
-        ));
+        return Err((*field, message!("import.long", CELL_BYTES_MAX)));
     }
     Ok(())
 }

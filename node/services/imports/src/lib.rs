@@ -1,4 +1,4 @@
-//! Checks spreadsheets, and imports their rows into events. `docs/how-to/import.md` is the manual.
+//! Checks spreadsheets, and imports their rows into events. `docs/organiser/import.md` is the manual.
 //!
 //! ```text
 //!   request ─► file ─► orders, lists ─► changes ─► commit

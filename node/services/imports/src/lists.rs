@@ -11,6 +11,7 @@ use onsale_api::problem::Problem;
 use onsale_api::promo_codes::code_in;
 use plan::seat_list::{COLUMNS, Line, draw};
 use sheets::{Options, Row};
+use units::message;
 
 use crate::cells;
 use crate::changes::{
@@ -36,7 +37,7 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Pro
     let table = read_table(bytes, &COLUMNS, options, query.columns.as_deref())?;
     let (mut report, mut lines) = (ImportReport::of(&table, &COLUMNS), Vec::new());
     if !table.has("seat") && !table.has("places") {
-        report.refuse("choose the column with the seats");
+        report.refuse(message!("import.need_seats"));
         return Ok(report.finished());
     }
     for row in table.rows() {
@@ -82,13 +83,11 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
         let mut fail = |why: &str| {
             report.fail(
                 row.number,
-                ("code", format!("\"{:.40}\" {why}", row.text("code"))),
+                ("code", message!("import.code", row.text("code"), why)),
             )
         };
         match row.cell("code").and_then(code_in) {
-            Some(Ok(_)) if are_spaces_rare && has_space(&row) => {
-                fail("looks like a remark. Remove the row or, if it is a code, its spaces")
-            }
+            Some(Ok(_)) if are_spaces_rare && has_space(&row) => fail(message!("import.remark")),
             Some(Ok((key, spelling))) if !codes.contains_key(&key) => {
                 _ = codes.insert(key, spelling)
             }
@@ -96,10 +95,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
             _ => skipped.push(row.number),
         }
     }
-    report.note_rows(
-        "Repeated codes and rows without a code are skipped",
-        &skipped,
-    );
+    report.note_rows("import.repeated", &skipped);
     let known = target
         .as_ref()
         .and_then(|target| sale.added_codes().0.remove(target))
@@ -130,9 +126,9 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
         }
     }
     if report.code_targets.is_empty() {
-        report.refuse("no discount or ticket type needs a promo code. Add one under Prices first");
+        report.refuse(message!("import.no_target"));
     } else if meant.len() != 1 {
-        report.refuse("choose the discount or ticket type that the codes unlock");
+        report.refuse(message!("import.need_target"));
     }
     meant.pop()
 }
@@ -158,9 +154,9 @@ pub(crate) fn house_seats(
                         seats
                     }
                     Named::Standing(_) => {
-                        return Err(("section", "standing places cannot be house seats".into()));
+                        return Err(("section", message!("import.standing").into()));
                     }
-                    Named::Nothing(_) => return Err(("seat", "the row names no seat".into())),
+                    Named::Nothing(_) => return Err(("seat", message!("import.no_seat").into())),
                 };
                 count += seats.len();
                 named
@@ -178,10 +174,7 @@ pub(crate) fn house_seats(
         }
     }
     whole.dedup();
-    report.note_rows(
-        "Without a seat number, the whole row of seats is blocked",
-        &whole,
-    );
+    report.note_rows("import.whole_row", &whole);
     for (event_id, mut seats) in named {
         let (
             Event {
@@ -244,19 +237,10 @@ fn reason(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, Fault> {
         seats: Vec::new(),
     };
     if !purpose.is_house() {
-        return Err((
-            "reason",
-            format!(
-                "the reason \"{}\" is reserved. Choose another",
-                purpose.name
-            ),
-        ));
+        return Err(("reason", message!("import.reserved", purpose.name)));
     }
     if reasons.len() == REASONS_MAX {
-        return Err((
-            "reason",
-            format!("the file has more than {REASONS_MAX} different reasons. Combine some"),
-        ));
+        return Err(("reason", message!("import.reasons", REASONS_MAX)));
     }
     reasons.push(purpose.name);
     Ok(reasons.len() - 1)
@@ -271,10 +255,7 @@ pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> F
                 .voucher(onsale_api::voucher::key_in(sale, code, sale.level()))
                 .is_some()
         {
-            let why = format!(
-                "the performance {} already has this voucher, so it could be spent twice. Remove the row",
-                label(other)
-            );
+            let why = message!("import.voucher_twice", label(other));
             report.fail(row.number, ("code", why));
         }
     }
@@ -297,7 +278,7 @@ pub(crate) fn vouchers(
         return;
     };
     let Some((_, prices)) = sale.price_list() else {
-        return report.refuse("the event has no prices yet. Set them first");
+        return report.refuse(message!("import.no_prices"));
     };
     let (currency, mut rows, mut value) = (cells::currency(&prices.list), HashMap::new(), 0_i64);
     let (mut spent, mut short) = (Vec::new(), Vec::new());
@@ -308,7 +289,8 @@ pub(crate) fn vouchers(
             } else {
                 cells::amount(&row, "balance", &currency)?
             };
-            let amount = balance.ok_or_else(|| ("balance", "the balance is missing".to_owned()))?;
+            let amount =
+                balance.ok_or_else(|| ("balance", message!("import.balance").to_owned()))?;
             if amount == 0 {
                 spent.push(row.number);
                 return Ok(());
@@ -317,16 +299,11 @@ pub(crate) fn vouchers(
             let code = cells::code(&row, "code")?;
             let length = code.chars().filter(|it| it.is_alphanumeric()).count();
             if length < VOUCHER_CODE_MIN {
-                return Err((
-                    "code",
-                    format!(
-                        "\"{code}\" could be guessed. A code needs at least {VOUCHER_CODE_MIN} letters or digits"
-                    ),
-                ));
+                return Err(("code", message!("import.guess", code, VOUCHER_CODE_MIN)));
             }
             let key = onsale_api::voucher::key_in(sale, code, sale.level());
             if let Some(other) = rows.insert(key, row.number) {
-                return Err(("code", format!("row {other} has the same code")));
+                return Err(("code", message!("import.same_code", other)));
             }
             if sale.voucher(key).is_some() {
                 report.existing += 1;
@@ -344,10 +321,7 @@ pub(crate) fn vouchers(
             report.fail(row.number, fault);
         }
     }
-    report.note_rows("Spent and cancelled vouchers are skipped", &spent);
-    report.note_rows(
-        "Short codes are easier to guess, especially if they are numbered consecutively",
-        &short,
-    );
+    report.note_rows("import.spent", &spent);
+    report.note_rows("import.short", &short);
     (report.value, report.currency) = (currency.show(value), currency.code);
 }

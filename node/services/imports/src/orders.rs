@@ -14,6 +14,7 @@ use domain::price::TICKETS_MAX;
 use onsale_api::privacy::Person;
 use prices::Currency;
 use sheets::Row;
+use units::message;
 use units::text::fold;
 
 use crate::cells;
@@ -82,12 +83,10 @@ pub(crate) fn read(
     );
     currencies.dedup();
     if file.table.has("price") && currencies.contains(&None) {
-        return report.refuse("the event has no prices yet. Set them first");
+        return report.refuse(message!("import.no_prices"));
     }
     if kind != ImportKind::Guests && currencies.len() > 1 {
-        return report.refuse(
-            "the performances differ in currency or price step. Import them one at a time",
-        );
+        return report.refuse(message!("import.currencies"));
     }
     let mut reader = Reader {
         kind,
@@ -115,26 +114,11 @@ pub(crate) fn read(
             return report.refuse(too_many());
         }
     }
-    report.note_rows(
-        "Cancelled tickets and rows with no tickets are skipped",
-        &reader.void,
-    );
-    report.note_rows(
-        "Some cancelled tickets were imported earlier, and stay valid until you cancel them here",
-        &reader.void_but_valid,
-    );
-    report.note_rows(
-        "Tickets without a price count as free, so a refund pays nothing for them",
-        &reader.unpriced,
-    );
-    report.note_rows(
-        "Tickets without a barcode need a new ticket or a name at the door",
-        &reader.without_barcode,
-    );
-    report.note_rows(
-        "The price counts for each ticket of a row. If it is the total, divide it first",
-        &reader.multiplied,
-    );
+    report.note_rows("import.void", &reader.void);
+    report.note_rows("import.still_valid", &reader.void_but_valid);
+    report.note_rows("import.unpriced", &reader.unpriced);
+    report.note_rows("import.no_barcode", &reader.without_barcode);
+    report.note_rows("import.multiplied", &reader.multiplied);
     reader.finish(file.query.send_tickets, changes, report);
 }
 
@@ -189,10 +173,7 @@ impl<'a> Reader<'a> {
             };
             let places = self.places(row, *event_id, quantity)?;
             if barcode != 0 && places.len() > 1 {
-                return Err((
-                    "barcode",
-                    "a barcode admits one person. Give each ticket its own row and barcode".into(),
-                ));
+                return Err(("barcode", message!("import.one_person").into()));
             }
             parts.push(Vec::from_iter(places.into_iter().map(|place| Ticket {
                 row: row.number,
@@ -208,7 +189,7 @@ impl<'a> Reader<'a> {
         let reference = cells::code(row, "order")?;
         let identity = match parts[0][0].place {
             _ if is_guest && contact.name.is_empty() => {
-                return Err(("name", "the name is missing".into()));
+                return Err(("name", message!("import.name").into()));
             }
             _ if is_guest => guest_identity(&contact.name, &contact.mail),
             _ if !reference.is_empty() => {
@@ -224,10 +205,7 @@ impl<'a> Reader<'a> {
                 )
             }
             _ => {
-                return Err((
-                    "order",
-                    "a standing ticket needs an order number or a barcode".into(),
-                ));
+                return Err(("order", message!("import.identity").into()));
             }
         };
         let reference = match reference {
@@ -252,16 +230,12 @@ impl<'a> Reader<'a> {
             return Ok(0);
         }
         if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
-            return Err((
-                "barcode",
-                format!(
-                    "\"{text:.40}\" could be guessed. A code needs at least {BARCODE_MIN} letters or digits"
-                ),
-            ));
+            let why = message!("import.guess", format!("{text:.40}"), BARCODE_MIN);
+            return Err(("barcode", why));
         }
         let key = barcode_key(text);
         match self.barcode_rows.insert((event_id, key), row.number) {
-            Some(other) => Err(("barcode", format!("row {other} has the same code"))),
+            Some(other) => Err(("barcode", message!("import.same_code", other))),
             None => Ok(key),
         }
     }
@@ -281,27 +255,21 @@ impl<'a> Reader<'a> {
                 vec![Place::BestIn(section); quantity.unwrap_or(1)]
             }
             Named::Nothing(_) | Named::WholeRow(_) => {
-                return Err(("seat", "the row names no seat".into()));
+                return Err(("seat", message!("import.no_seat").into()));
             }
             Named::Seats(seats) => {
                 if let Some(other) = seats
                     .iter()
                     .find_map(|seat| self.seat_rows.insert((event_id, *seat), row.number))
                 {
-                    return Err(("seat", format!("row {other} has the same seat")));
+                    return Err(("seat", message!("import.same_seat", other)));
                 }
                 seats.into_iter().map(Place::Named).collect()
             }
         };
         self.places += places.len();
         match quantity.filter(|quantity| *quantity != places.len()) {
-            Some(quantity) => Err((
-                "seat",
-                format!(
-                    "the number of tickets is {quantity}, but the number of seats is {}",
-                    places.len()
-                ),
-            )),
+            Some(quantity) => Err(("seat", message!("import.quantity", quantity, places.len()))),
             None => Ok(places),
         }
     }
@@ -320,21 +288,10 @@ impl<'a> Reader<'a> {
         let are_different_seats =
             first != next && matches!([first, next], [Place::Named(_), Place::Named(_)]);
         if self.kind == ImportKind::Guests && !are_different_seats {
-            return Err((
-                "name",
-                format!(
-                    "row {} has the same guest. Combine the rows, or add email addresses",
-                    draft.row
-                ),
-            ));
+            return Err(("name", message!("import.same_guest", draft.row)));
         }
         if draft.parts[0].len() + new.parts[0].len() > TICKETS_MAX {
-            return Err((
-                "order",
-                format!(
-                    "an order can have {TICKETS_MAX} tickets. Give the others another order number"
-                ),
-            ));
+            return Err(("order", message!("import.order_size", TICKETS_MAX)));
         }
         if draft.contact == Person::default()
             || draft.contact.mail.is_empty() && !new.contact.mail.is_empty()
@@ -372,7 +329,7 @@ impl<'a> Reader<'a> {
                 Err((row, fault)) => report.fail(row, fault),
             }
         }
-        report.note_rows("Possible duplicates: an earlier import has the same guest without an email address, or the same barcode on another date", &similar);
+        report.note_rows("import.similar", &similar);
         if let Some(currency) = self.currency {
             (report.value, report.currency) = (currency.show(value), currency.code);
         }
@@ -415,9 +372,7 @@ impl<'a> Reader<'a> {
             .event_ids
             .iter()
             .any(|event_id| self.events[event_id].0.sale.issued(id) > 0);
-        let differs = |row| {
-            (row, ("", "this was imported earlier with other tickets or dates. Remove the row, and change the order here".to_owned()))
-        };
+        let differs = |row| (row, ("", message!("import.differs").to_owned()));
         for (event_id, tickets) in draft.event_ids.iter().zip(&draft.parts) {
             let sale = &self.events[event_id].0.sale;
             for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
@@ -428,10 +383,7 @@ impl<'a> Reader<'a> {
                     Some(owner) if owner != id => {
                         return Err((
                             ticket.row,
-                            (
-                                "barcode",
-                                "the barcode was imported earlier with another order".into(),
-                            ),
+                            ("barcode", message!("import.barcode_owner").into()),
                         ));
                     }
                     Some(_) if self.has_moved(*event_id, ticket) => {
@@ -530,7 +482,9 @@ fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, Fault> {
     };
     let found = find(&|name| typed.is_empty() || name.eq_ignore_ascii_case(typed))
         .or_else(|| find(&|name| fold(name) == fold(typed)));
-    found.map(|at| at as u16).ok_or_else(|| ("ticket_type", format!("the event has no ticket type \"{typed:.40}\". Add it under Prices, or leave this column out")))
+    found
+        .map(|at| at as u16)
+        .ok_or_else(|| ("ticket_type", message!("import.type", typed)))
 }
 
 fn guest_identity(name: &str, email: &str) -> String {

@@ -6,6 +6,7 @@ use onsale_api::problem::Problem;
 use schemars::JsonSchema;
 use serde::Serialize;
 use sheets::{Row, Table};
+use units::message;
 
 use crate::fields::Field;
 
@@ -126,17 +127,13 @@ impl ImportReport {
             rows: table.rows().len(),
             ..ImportReport::default()
         };
-        report.note_rows(
-            "Titles, totals and repeated headings are skipped",
-            &table.skipped,
-        );
+        report.note_rows("import.skipped", &table.skipped);
         if let Some(encoding) = table.sheet.guessed_encoding
             && let Some(cell) = table.sheet.cells.iter().rfind(|cell| !cell.text.is_ascii())
         {
-            report.notes.push(format!(
-                "The file was read as {encoding}. If \"{:.40}\" looks wrong, save it as XLSX.",
-                cell.text
-            ));
+            report
+                .notes
+                .push(message!("import.encoding", encoding, cell.text));
         }
         for ImportColumn {
             number, heading, ..
@@ -148,17 +145,16 @@ impl ImportReport {
                 .any(|void| words.iter().any(|word| word == void))
                 && report.fields.iter().all(|field| field.column != *number)
             {
-                report.notes.push(format!("The column \"{heading}\" is left out. Remove the rows that are no longer valid."));
+                report.notes.push(message!("import.void_column", heading));
             }
         }
         if report.sheets.len() > 1 {
-            report.notes.push(format!(
-                "Only the sheet \"{:.40}\" is imported.",
-                report.sheet
-            ));
+            report
+                .notes
+                .push(message!("import.sheet_only", report.sheet));
         }
         if report.rows == 0 {
-            report.refuse("the file has no rows below its headings");
+            report.refuse(message!("import.no_rows"));
         }
         report
     }
@@ -182,7 +178,7 @@ impl ImportReport {
         self.failed.contains(&0)
     }
 
-    pub(crate) fn note_rows(&mut self, what: &str, rows: &[u32]) {
+    pub(crate) fn note_rows(&mut self, message_id: &str, rows: &[u32]) {
         if !rows.is_empty() {
             let first = Vec::from_iter(rows.iter().take(NOTED_ROWS).map(u32::to_string)).join(", ");
             let more = if rows.len() > NOTED_ROWS {
@@ -190,7 +186,7 @@ impl ImportReport {
             } else {
                 String::new()
             };
-            self.notes.push(format!("{what}. Rows: {first}{more}"));
+            self.notes.push(message!(message_id, first + &more));
         }
     }
 

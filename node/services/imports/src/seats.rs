@@ -6,6 +6,7 @@ use domain::ids::SeatRef;
 use domain::price::TICKETS_MAX;
 use proto::channel::v1::SeatMap;
 use sheets::Row;
+use units::message;
 use units::text::simplify;
 
 use crate::cells::value;
@@ -105,21 +106,8 @@ impl Seats {
                 Vec::from_iter(texts.into_iter().filter(|it| !it.is_empty())).join(" / ")
             )
         };
-        let unknown = || {
-            (
-                "seat",
-                format!("the seating plan has no seat \"{}\"", name()),
-            )
-        };
-        let ambiguous = || {
-            (
-                "section",
-                format!(
-                    "\"{}\" fits several places in the seating plan. Add the section",
-                    name()
-                ),
-            )
-        };
+        let unknown = || ("seat", message!("import.seat", name()));
+        let ambiguous = || ("section", message!("import.ambiguous", name()));
         let section = match texts {
             ["", "", ""] => self.standing.first().filter(|_| self.sections.len() == 1),
             ["", "", seat] => self
@@ -127,12 +115,11 @@ impl Seats {
                 .get(&key(seat))
                 .filter(|it| self.standing.contains(it)),
             ["", ..] => None,
-            [typed, ..] => Some(self.sections.get(&section_key).ok_or_else(|| {
-                (
-                    "section",
-                    format!("the seating plan has no section \"{typed:.40}\""),
-                )
-            })?),
+            [typed, ..] => Some(
+                self.sections
+                    .get(&section_key)
+                    .ok_or_else(|| ("section", message!("import.section", typed)))?,
+            ),
         };
         if let Some(section) = section.filter(|it| self.standing.contains(it)) {
             return Ok(Named::Standing(*section));
@@ -140,10 +127,7 @@ impl Seats {
         let (mut prefix, side) = (section_key + &row_key, usize::from(section.is_some()));
         match texts {
             ["", "", ""] if self.seats[0].is_empty() => {
-                return Err((
-                    "section",
-                    "the event has several standing areas. Add the section".into(),
-                ));
+                return Err(("section", message!("import.areas").into()));
             }
             [_, "", ""] => return Ok(Named::Nothing(section.copied())),
             [_, _, ""] => {

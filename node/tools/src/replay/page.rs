@@ -111,6 +111,5 @@ fn unbroken(text: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    let text = text.replace('&', "&amp;").replace('"', "&quot;");
-    text.replace('<', "&lt;").replace('>', "&gt;")
+    maud::Render::render(text).into_string()
 }

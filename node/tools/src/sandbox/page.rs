@@ -160,16 +160,5 @@ fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {
 
 /// What somebody typed, as text in a page.
 fn text(typed: &str) -> String {
-    let mut safe = String::with_capacity(typed.len());
-    for letter in typed.chars() {
-        match letter {
-            '&' => safe += "&amp;",
-            '<' => safe += "&lt;",
-            '>' => safe += "&gt;",
-            '"' => safe += "&quot;",
-            '\'' => safe += "&#39;",
-            letter => safe.push(letter),
-        }
-    }
-    safe
+    maud::Render::render(typed).into_string()
 }

@@ -1,5 +1,7 @@
 //! Reads the cells of one line of a seat list.
 
+use units::message;
+
 use super::Line;
 use crate::convention::{Marks, mentions_wheelchair};
 use crate::model::Point;
@@ -43,10 +45,7 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
                 .any(|it| !it.is_whitespace() && units::text::is_forbidden(it))
     };
     if let Some(column) = line.cells.iter().position(is_unfit) {
-        return Err((
-            column,
-            format!("a cell can have at most {CHARS_MAX} characters, and no control characters"),
-        ));
+        return Err((column, message!("plan.cell", CHARS_MAX)));
     }
     let [
         section,
@@ -79,17 +78,9 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
     };
     if seat.is_empty() {
         if places.is_empty() || !row.is_empty() {
-            return Err((
-                SEAT,
-                "the seat is missing: enter a number, or a range such as 1-20".into(),
-            ));
+            return Err((SEAT, message!("plan.seat").into()));
         }
-        let why = || {
-            (
-                PLACES,
-                "the capacity must be a whole number, at least 1".into(),
-            )
-        };
+        let why = || (PLACES, message!("plan.capacity").into());
         return Ok(Entry {
             places: Some(capacity(&places).ok_or_else(why)?),
             ..entry
@@ -99,18 +90,10 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
         seat = format!("{seat}-{last}");
     }
     if is_date(&seat) {
-        return Err((
-            SEAT,
-            format!(
-                "{seat:?} looks like a date: format the column as text, and enter the seats again"
-            ),
-        ));
+        return Err((SEAT, message!("plan.date", seat)));
     }
     if matches!(row.as_bytes(), [b'A'..=b'Z', b'-', b'A'..=b'Z']) && seat.contains(['-', '–']) {
-        return Err((
-            ROW,
-            "a line can have only one row: give each row its own line".into(),
-        ));
+        return Err((ROW, message!("plan.rows").into()));
     }
     if !row.is_empty() {
         above.1.clone_from(&row);
@@ -123,10 +106,7 @@ pub fn read(line: &Line, above: &mut (String, String)) -> Result<Entry, Fault> {
     }
     let (seats, position) = (numbers(&seat, &row)?, position(&x, &y)?);
     if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
-        return Err((
-            SEAT,
-            "a range of seats cannot have one position or ID: list each seat".into(),
-        ));
+        return Err((SEAT, message!("plan.shared").into()));
     }
     let row = if row.is_empty() { "1".into() } else { row };
     Ok(Entry {
@@ -209,7 +189,7 @@ fn numbers(text: &str, row: &str) -> Result<Vec<String>, Fault> {
             continue;
         };
         if first.abs_diff(last) >= RANGE_MAX {
-            return Err((SEAT, format!("a range can have at most {RANGE_MAX} seats")));
+            return Err((SEAT, message!("plan.range", RANGE_MAX)));
         }
         let all = (0..=first.abs_diff(last)).map(|at| {
             if first <= last {
@@ -236,12 +216,7 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, Fault> {
             .parse()
             .ok()
             .filter(|number: &f64| number.abs() <= 1e6);
-        number.ok_or_else(|| {
-            (
-                column,
-                "x and y must be numbers between -1000000 and 1000000".to_owned(),
-            )
-        })
+        number.ok_or_else(|| (column, message!("plan.xy").to_owned()))
     };
     Ok(Some(Point {
         x: read(X, x)?,
@@ -251,24 +226,27 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, Fault> {
 
 /// A yes means a wheelchair place, because such a column is usually headed so.
 fn marks(text: &str) -> Result<Marks, Fault> {
-    text.split([',', ';', '，', '、']).try_fold(Marks::default(), |all, part| {
-        let folded = units::text::fold(part);
-        let is = |words: &str| words.split(' ').any(|word| folded == word);
-        let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
-        let is_plain = is("no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通");
-        let mark = if folded.is_empty() || is_plain {
-            Marks::default()
-        } else if has("companion carer begleit 陪同") {
-            Marks::COMPANION
-        } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
-            Marks::WHEELCHAIR
-        } else if has("restricted obstructed limited sicht 视线 视野") {
-            Marks::RESTRICTED_VIEW
-        } else if has("blocked notforsale gesperrt 锁定 不可售") {
-            Marks::BLOCKED
-        } else {
-            return Err((KIND, format!("{part:?} is not a kind of seat: use wheelchair, companion, restricted view or blocked")));
-        };
-        Ok(all | mark)
-    })
+    text.split([',', ';', '，', '、'])
+        .try_fold(Marks::default(), |all, part| {
+            let folded = units::text::fold(part);
+            let is = |words: &str| words.split(' ').any(|word| folded == word);
+            let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
+            let is_plain = is(
+                "no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通",
+            );
+            let mark = if folded.is_empty() || is_plain {
+                Marks::default()
+            } else if has("companion carer begleit 陪同") {
+                Marks::COMPANION
+            } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
+                Marks::WHEELCHAIR
+            } else if has("restricted obstructed limited sicht 视线 视野") {
+                Marks::RESTRICTED_VIEW
+            } else if has("blocked notforsale gesperrt 锁定 不可售") {
+                Marks::BLOCKED
+            } else {
+                return Err((KIND, message!("plan.kind", part)));
+            };
+            Ok(all | mark)
+        })
 }

@@ -48,9 +48,9 @@ impl Reading<'_> {
             .filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
         for ((at, table), way) in tables.zip(&ways) {
             if table.is_empty() && ways.len() > 1 {
-                self.reader.warn(at, "an empty entry rule admits every ticket, whatever the other rules say: remove it");
+                self.reader.warn(at, units::message!("terms.empty"));
             } else if misses_its_weekdays(way, &offsets) {
-                self.reader.warn(at, "the rule never applies: none of its `weekdays` falls between `from` and `until`");
+                self.reader.warn(at, units::message!("terms.weekdays"));
             }
         }
         CheckInPolicy { ways, offsets }

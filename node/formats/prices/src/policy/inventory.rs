@@ -1,4 +1,4 @@
-//! Reads the kinds of tickets of a policy: `docs/how-to/ticket-types.md`. Time slots become moments here, so no sale
+//! Reads the kinds of tickets of a policy: `docs/organiser/ticket-types.md`. Time slots become moments here, so no sale
 //! looks up a time zone.
 
 use domain::check_in::{CheckInPolicy, EntryRule};

@@ -28,7 +28,7 @@ impl Reading<'_> {
             .any(|pair| pair[0].before_ms == pair[1].before_ms)
         {
             self.reader
-                .fault(fields.at(), "two refund tiers end at the same time");
+                .fault(fields.at(), units::message!("terms.tiers"));
         }
         let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
         ladder.extend(default);
@@ -131,10 +131,8 @@ impl Reading<'_> {
     fn amount(&mut self, value: Option<&Value<'_>>) -> Option<i64> {
         let value = value?;
         if self.known.currency.is_none() {
-            self.reader.fault(
-                value.span(),
-                "needs a currency: set the event's price list first",
-            );
+            self.reader
+                .fault(value.span(), units::message!("terms.currency"));
         }
         self.reader.amount(value, self.known.currency.as_ref()?)
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
+use units::message;
 
 use super::Reading;
 use crate::fields::{Fields, Value};
@@ -34,16 +35,11 @@ impl Reading<'_> {
             within_ms: self.wait(fields, "pay_within")?,
         };
         if let Some(value) = reminder.filter(|_| terms.remind_before_ms >= terms.within_ms) {
-            self.reader.fault(
-                value.span(),
-                "remind_before must be shorter than pay_within",
-            );
+            self.reader
+                .fault(value.span(), message!("payments.reminder"));
         }
         if let Some(value) = grace.filter(|_| terms.keep_ms() > SLOW_PAYMENT_MAX_MS) {
-            self.reader.fault(
-                value.span(),
-                "pay_within and grace can be at most 45 days together",
-            );
+            self.reader.fault(value.span(), message!("payments.grace"));
         }
         Some(terms)
     }
@@ -54,10 +50,9 @@ impl Reading<'_> {
             let is_valid = text.len() <= 22
                 && text.chars().all(is_allowed)
                 && text.contains(char::is_alphabetic);
-            is_valid.then_some(text).ok_or(
-                "a statement descriptor has at most 22 ASCII characters, at least one letter, and none of \
-                 < > \\ ' \" *",
-            )
+            is_valid
+                .then_some(text)
+                .ok_or(message!("payments.descriptor"))
         })
     }
 
@@ -67,10 +62,8 @@ impl Reading<'_> {
         let wait_ms = self.span(Some(value));
         let is_valid = (1..=SLOW_PAYMENT_MAX_MS).contains(&wait_ms);
         if !is_valid && faults == self.reader.fault_count() {
-            self.reader.fault(
-                value.span(),
-                format!("{key} must be more than zero and at most 45 days"),
-            );
+            self.reader
+                .fault(value.span(), message!("payments.wait", key));
         }
         is_valid.then_some(wait_ms)
     }
@@ -88,8 +81,7 @@ impl Reading<'_> {
 
 fn name(text: String) -> Checked {
     let fits = text.chars().count() <= 70;
-    fits.then_some(text)
-        .ok_or("banks accept names of at most 70 characters")
+    fits.then_some(text).ok_or(message!("payments.name"))
 }
 
 fn compact(text: &str) -> String {
@@ -108,16 +100,14 @@ fn iban(text: String) -> Checked {
             && text.bytes().take(2).all(|it| it.is_ascii_alphabetic())
             && domain::mod_97(text) == Some(1)
     };
-    is_valid.then(|| text.to_owned()).ok_or(
-        "this is not a valid IBAN: its length or check digits are wrong. Compare it with your bank statement",
-    )
+    is_valid
+        .then(|| text.to_owned())
+        .ok_or(message!("payments.iban"))
 }
 
 fn bic(text: String) -> Checked {
     let text = compact(&text);
     let is_valid =
         matches!(text.len(), 8 | 11) && text.bytes().all(|it| it.is_ascii_alphanumeric());
-    is_valid
-        .then_some(text)
-        .ok_or("a BIC has 8 or 11 letters and digits. Put a national bank code into bank_name")
+    is_valid.then_some(text).ok_or(message!("payments.bic"))
 }

@@ -10,7 +10,7 @@ use super::wire::Wire;
 use super::{Account, Connect, Terms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
-/// `api` is the address of the provider's live or test system. docs/how-to/payment-providers.md explains the other keys.
+/// `api` is the address of the provider's live or test system. docs/operator/payment-providers.md explains the other keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 pub enum AccountConfig {
@@ -351,12 +351,12 @@ fn read(file: &Path) -> Result<String, String> {
 }
 
 fn signer(file: &Path, pem: &str) -> Result<Signer, String> {
-    let why = "is not an unencrypted RSA private key of at least 2048 bits in PEM format";
+    let why = units::message!("accounts.private");
     Signer::read(pem).map_err(|_| format!("{}: {why}", file.display()))
 }
 
 fn public_key(file: &Path, pem: String) -> Result<String, String> {
-    let why = "is not an RSA public key or certificate in PEM format";
+    let why = units::message!("accounts.public");
     let pem = Some(pem).filter(|pem| is_rsa_key(pem));
     pem.ok_or_else(|| format!("{}: {why}", file.display()))
 }

@@ -298,9 +298,5 @@ fn lines(text: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    line(text)
-        .replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-        .replace('"', "&quot;")
+    maud::Render::render(&*line(text)).into_string()
 }

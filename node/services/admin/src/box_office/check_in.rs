@@ -135,11 +135,7 @@ impl Admin {
                 _ => replica = self.proved(event_id).await?,
             }
         }
-        Ok(Verdict::refusal(
-            Why::Rules,
-            "the ticket has reached its scan limit, or is being changed. Scan it once more, \
-             then send the attendee to the box office",
-        ))
+        Ok(Verdict::refusal(Why::Rules, units::message!("gate.limit")))
     }
 
     /// Returns the name tags of the holders that a typed name means. Holders with that very spelling hide all others.

@@ -12,6 +12,7 @@ use onsale_api::requests;
 use onsale_api::responses::Applied;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use crate::Admin;
 
@@ -107,11 +108,11 @@ pub async fn resend(
     let why = if whole.tickets.is_empty() {
         return Err(Problem::rejected(Rejection::OrderCancelled).into());
     } else if whole.tickets.iter().all(|ticket| !ticket.is_buyers) {
-        "all tickets were transferred or are offered for resale. To send one to its recipient again, reissue it"
+        message!("order.transferred")
     } else if !gets_sms && contact.tags.mail == 0 {
-        "the order has no email address. Add one to its contact details"
+        message!("order.no_address")
     } else if !gets_sms && !channels.has_email() {
-        "this event sends no email. Print the tickets, or ask a manager to set up email"
+        message!("order.no_email")
     } else {
         let seller = (whole.order.partner, whole.order.channel);
         let resend = Service::ResendOrder { order };
@@ -154,9 +155,7 @@ impl ContactDetails {
         }
         check_addresses(&changed)?;
         if person.name.is_empty() && person.mail.is_empty() && person.phone.is_empty() {
-            return Err(Problem::bad_request(
-                "give a name, an email address or a phone number",
-            ));
+            return Err(Problem::bad_request(message!("order.empty")));
         }
         if person.mail.to_lowercase() != old_email {
             detach_from_old_email(&mut person);
@@ -174,9 +173,7 @@ pub(crate) fn checked(field: &str, given: &str) -> Result<String, Problem> {
     }
     let (text, max) = (lines.join("\n"), domain::after_sale::TEXT_MAX);
     if text.len() > max {
-        return Err(Problem::bad_request(format!(
-            "{field}: must be at most {max} bytes"
-        )));
+        return Err(Problem::bad_request(message!("order.bytes", field, max)));
     }
     Ok(text)
 }

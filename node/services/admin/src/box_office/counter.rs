@@ -39,8 +39,7 @@ pub(crate) async fn is_in_house(admin: &Admin, by: &Operator, event_id: u64) -> 
 }
 
 pub(crate) fn only_in_house() -> Refusal {
-    let why = "only the venue's own box office can sell house seats, issue complimentary tickets and make \
-               reservations. Sell available seats instead";
+    let why = units::message!("sell.outside");
     Problem::new(Reason::Forbidden, why).into()
 }
 
@@ -283,7 +282,7 @@ pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answ
 
 fn must_cover(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
-        let why = "the amount to pay has changed. Clear the cart and start again";
+        let why = units::message!("sell.changed");
         return Err(Problem::new(Reason::Conflict, why));
     }
     if tendered.is_some_and(|tendered| tendered < total) {

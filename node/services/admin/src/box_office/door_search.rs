@@ -177,7 +177,11 @@ fn identified(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
 
 pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorMatches> {
     if query.len() > QUERY_BYTES_MAX {
-        return Err(Problem::bad_request("q: must be 1,000 bytes or fewer").into());
+        return Err(Problem::bad_request(format!(
+            "q: {}",
+            units::message!("input.bytes", "1,000")
+        ))
+        .into());
     }
     let (replica, words) = (admin.proved(event_id).await?, Search::new(&query));
     let typed = text::words(&query);
@@ -236,7 +240,7 @@ pub async fn redeem(
                 .take(NAMESAKES_MAX)
                 .map(|ticket| ticket.number.as_str()),
         );
-        let advice = format!("enter one of these ticket numbers: {}", numbers.join(", "));
+        let advice = units::message!("gate.several", numbers.join(", "));
         return Ok(Verdict::refusal(Reason::Ambiguous, advice));
     }
     // A retry must come to the same ticket.

@@ -16,6 +16,7 @@ use onsale_api::requests::{self, Span};
 use onsale_api::text::id_text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use crate::box_office::counter::is_in_house;
 use crate::money::refunds::counter::{
@@ -27,8 +28,6 @@ use crate::{Admin, seller, unknown, with_name};
 
 /// The most tickets that move to another event at once. Their holders have to fit into one command.
 const REBOOKED_MAX: usize = 50;
-const NOT_ALLOWED: &str =
-    "the event policy allows no exchange of these tickets now. A manager can override it";
 
 /// Specify either `seats` or `other_event`.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -188,9 +187,12 @@ pub async fn quote(
         }
         Ok(CounterQuote::of(sale, order, quote))
     });
-    quote
-        .await?
-        .map_err(|why| reworded(with_name(Problem::rejected(why), &map), NOT_ALLOWED))
+    quote.await?.map_err(|why| {
+        reworded(
+            with_name(Problem::rejected(why), &map),
+            message!("refund.exchange"),
+        )
+    })
 }
 
 pub async fn exchange(
@@ -220,7 +222,10 @@ pub async fn exchange(
             event_id,
             order_id: id_text(key.0),
         }),
-        Err(Refusal::Problem(problem)) => Err(reworded(with_name(problem, &map), NOT_ALLOWED)),
+        Err(Refusal::Problem(problem)) => Err(reworded(
+            with_name(problem, &map),
+            message!("refund.exchange"),
+        )),
         Err(elsewhere) => Err(elsewhere),
     }
 }
@@ -256,8 +261,7 @@ async fn rebook(
         .await
         .map_err(unknown(key))?;
     if !is_agreed {
-        let why =
-            "the old tickets changed during the exchange, so it was undone. Open the order again";
+        let why = message!("refund.undone");
         return Err(Problem::new(Reason::Conflict, why).into());
     }
     Ok(new_event)
@@ -281,9 +285,7 @@ async fn begin(
     });
     let (price, mut rebooking) = read.await?.map_err(Problem::rejected)?;
     if rebooking.holders.len() > REBOOKED_MAX {
-        let why = format!(
-            "at most {REBOOKED_MAX} tickets can move to another date at once. Select fewer"
-        );
+        let why = message!("refund.many", REBOOKED_MAX);
         return Err(Problem::bad_request(why).into());
     }
     for envelope in people(&mut rebooking) {

@@ -57,7 +57,7 @@ pub async fn transfer(
     check_addresses(&recipient)?;
     let is_rotating_only = whole.tickets.iter().any(|it| it.listed.is_rotating_only);
     if is_rotating_only || !admin.message_channels(event_id).await?.has_email() {
-        let why = "the recipient would get no ticket, because this event sends no email or accepts only rotating codes";
+        let why = units::message!("order.no_ticket");
         return Err(Problem::new(Reason::Conflict, why).into());
     }
     let partner = whole.order.partner;

@@ -20,6 +20,7 @@ use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
+use units::message;
 
 use crate::Admin;
 
@@ -143,9 +144,7 @@ async fn end_ms(
     };
     let until_ms = requests::instant("until", until)?;
     if until_ms <= admin.now_ms() {
-        return Err(Problem::bad_request(
-            "the end of access must be in the future",
-        ));
+        return Err(Problem::bad_request(message!("team.past")));
     }
     admin.must_not_outlive(by, until_ms)?;
     Ok(until_ms)
@@ -158,9 +157,7 @@ async fn make_room(admin: &Admin, organiser: &str) -> Result<(), Problem> {
         .filter(|(_, access, _)| access.organiser == organiser)
         .partition(|(_, access, _)| access.until_ms <= now_ms);
     if current.len() >= PAIRINGS_MAX {
-        return Err(Problem::bad_request(
-            "an organiser has at most 500 paired phones. Revoke some first",
-        ));
+        return Err(Problem::bad_request(message!("pairing.full")));
     }
     for (key_id, ..) in expired.into_iter().take(2) {
         let revoke = Change::RevokeKey(RevokeKey {
@@ -197,8 +194,7 @@ pub async fn pair(admin: &Admin, request: PairPhone) -> Result<PairedKey, Proble
     }
     let refused = || {
         if admin.health().is_ready {
-            let why =
-                "this pairing code has expired, was already used or was revoked. Ask for a new one";
+            let why = message!("pairing.code");
             Problem::new(Reason::Unauthenticated, why)
         } else {
             Problem::new(
@@ -250,10 +246,9 @@ pub fn limits(admin: &Admin, by: &Operator) -> Result<Option<PairingLimits>, Pro
     match map.keys.get(&by.key_id) {
         Some(key) => Ok(parts(key).map(|(.., limits)| limits.clone())),
         // A key that is revoked during a request must not lose its limits.
-        None if key::is_id(&by.key_id) => Err(Problem::new(
-            Reason::Unauthenticated,
-            "the API key is not valid",
-        )),
+        None if key::is_id(&by.key_id) => {
+            Err(Problem::new(Reason::Unauthenticated, message!("api.key")))
+        }
         None => Ok(None),
     }
 }
@@ -312,10 +307,7 @@ pub fn must_be_at<'a>(
     {
         return Ok(());
     }
-    let why = format!(
-        "this phone is paired only for these doors: {}",
-        doors.join(", ")
-    );
+    let why = message!("pairing.door", doors.join(", "));
     Err(Problem::new(Reason::Forbidden, why))
 }
 

@@ -35,10 +35,7 @@ pub async fn reserve(
         .await?;
     let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
     if until_ms <= now_ms || until_ms > latest_ms {
-        let why = format!(
-            "the time for collection must be in the future, and no later than {}",
-            zone.show(latest_ms as i64)
-        );
+        let why = units::message!("sell.until", zone.show(latest_ms as i64));
         return Err(Problem::bad_request(why).into());
     }
     let contact = admin.seal(event_id, seller(by).0, &person).await?;

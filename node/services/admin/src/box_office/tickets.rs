@@ -29,8 +29,10 @@ impl Admin {
         code: String,
     ) -> Answer<responses::TicketCheck> {
         let handle = self.leading_replica(event_id)?;
-        let found = handle.read_now(move |sale, now_ms| find(sale, event_id, &code, now_ms));
-        let found = found.await.map_err(|failure| self.read_failed(failure))?;
+        let found = self.look(&handle, move |sale, now_ms| {
+            find(sale, event_id, &code, now_ms)
+        });
+        let found = found.await?;
         let Found {
             said,
             ticket,

@@ -96,8 +96,7 @@ impl Admin {
             "cannot delete the event: buyers still have money at a payment provider or on \
              vouchers. See `onsale ctl payments list` and `onsale ctl money balances`"
         } else {
-            "cannot delete the event: buyers are holding seats. Try again when their holds \
-             have ended"
+            units::message!("event.holds")
         };
         let problem = Problem::new(Reason::Conflict, why).with("phase", phase);
         Ok(problem.with("orders", orders).with("holds", holds))

@@ -89,11 +89,7 @@ impl Admin {
     fn hall(&self, id: &str, by: &Operator) -> Result<Arc<PutHall>, Problem> {
         let map = self.parts.cluster.map();
         let hall = map.halls.get(id).filter(|hall| by.knows(&hall.organiser));
-        hall.cloned().ok_or_else(|| {
-            Problem::new(
-                Reason::UnknownHall,
-                "the hall may have been deleted. Choose one from the list of halls",
-            )
-        })
+        hall.cloned()
+            .ok_or_else(|| Problem::new(Reason::UnknownHall, units::message!("plan.unknown")))
     }
 }

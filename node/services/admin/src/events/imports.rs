@@ -14,6 +14,7 @@ use onsale_engine::season::{OtherEvents, Reach};
 use onsale_imports::{
     Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
 };
+use units::message::Collector;
 
 use crate::refusals::map_failed;
 use crate::{Admin, shop};
@@ -194,8 +195,10 @@ impl Admin {
             event_ids.push(event_id);
         }
         // A task of its own outlives a request that times out.
-        let committing =
-            tokio::spawn(async move { changes.commit(&OtherEvents::through(&reach), id).await });
+        let committing = tokio::spawn(
+            Collector::current()
+                .scope(async move { changes.commit(&OtherEvents::through(&reach), id).await }),
+        );
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)

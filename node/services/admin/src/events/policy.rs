@@ -182,10 +182,9 @@ impl Admin {
         self.leading_replica(event_id)?;
         let known = self.entry(event_id)?.name;
         if !units::text::same_in_order(&known, name) {
-            return Err(Problem::bad_request(format!(
-                "name: must be {known:?}, the name of event {event_id}"
-            ))
-            .into());
+            return Err(
+                Problem::bad_request(units::message!("input.name", known, event_id)).into(),
+            );
         }
         self.serve(event_id, key, Service::CancelEvent).await?;
         self.returns(event_id).await

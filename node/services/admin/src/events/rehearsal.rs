@@ -84,12 +84,7 @@ impl Admin {
             };
             takes_visitors.then_some(stage)
         });
-        let shut = || {
-            Problem::new(
-                Reason::Conflict,
-                "cannot simulate buyers yet: open the sale or its lobby first",
-            )
-        };
+        let shut = || Problem::new(Reason::Conflict, units::message!("queue.simulate"));
         let stage = looked.await?.ok_or_else(shut)?;
         let organiser = self.entry(event_id)?.organiser;
         let turn = self.rehearsals.take(&organiser, &event_id.to_string());

@@ -298,10 +298,10 @@ fn transition(
         (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet"),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
         (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {
-            Err("its sales window will open it")
+            Err(units::message!("setup.window"))
         }
         (SeriesState::Open, Phase::Announced) if sale.room().is_some() => {
-            Err("its waiting room will open it")
+            Err(units::message!("setup.queue"))
         }
         (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
         _ => Ok(None),

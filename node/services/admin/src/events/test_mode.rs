@@ -41,7 +41,7 @@ impl Admin {
             self.serve(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
             if has_used_room {
-                warnings.push("the waiting room was used in the test and has been removed. Enable it again if you need one".into());
+                warnings.push(units::message!("setup.room").into());
             }
         }
         self.sync_test_mode(event_id).await?;

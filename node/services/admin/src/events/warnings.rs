@@ -59,12 +59,9 @@ impl Admin {
             let tickets = if kind.is_empty() {
                 "tickets".into()
             } else {
-                format!("{kind:?} tickets")
+                units::message!("terms.gap.type", kind)
             };
-            format!(
-                "no entry rule admits {tickets} in {places}, so they cannot be sold, and gates refuse any that \
-                 were. Add them to an [[entry]] rule in the policy"
-            )
+            units::message!("terms.gap", tickets, places)
         };
         Ok(gaps.into_iter().map(warning).chain(late).collect())
     }

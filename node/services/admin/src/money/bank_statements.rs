@@ -110,8 +110,8 @@ pub async fn import(
             "reading the statement failed unexpectedly: check the node's log",
         )
     })?;
-    let findings = findings
-        .map_err(|why| Problem::bad_request(format!("cannot read the statement: {why}")))?;
+    let findings =
+        findings.map_err(|why| Problem::bad_request(units::message!("payments.statement", why)))?;
 
     let (mut lines, mut new) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
     for finding in findings {

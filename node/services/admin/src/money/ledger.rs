@@ -15,6 +15,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{BookTransfer, Collected, Period};
 use onsale_api::{ledger, responses, timestamp};
 use serde_json::{Value, json};
+use units::message;
 
 pub(crate) use self::debts::DebtTotals;
 use self::movements::Collector;
@@ -129,7 +130,9 @@ impl Admin {
         let amount = prices::amount(typed, &currency)
             .map_err(|why| Problem::bad_request(format!("amount: {why}")))?;
         if amount <= 0 {
-            return Err(Problem::bad_request("amount: must be greater than zero").into());
+            return Err(
+                Problem::bad_request(format!("amount: {}", message!("money.positive"))).into(),
+            );
         }
         self.serve_explained(event_id, key, service(amount), amount, limit)
             .await
@@ -164,12 +167,12 @@ impl Admin {
             problem.detail = if most == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
             } else if amount.saturating_abs() > most {
-                format!("amount: only {shown} is {limit}. Enter that amount or less")
+                message!("money.most", shown, limit)
             } else {
                 problem.in_the_way.remove("most");
                 let step = self.report(event_id, move |sale, _| sale.price_step(order));
                 let step = currency.show(step.await?);
-                format!("amount: must be a multiple of the price list's step, {step}")
+                format!("amount: {}", message!("money.step", step))
             };
         }
         answer

@@ -136,8 +136,7 @@ fn find(admin: &Admin, by: &Operator, id: u128) -> Result<Till, Problem> {
         .tills
         .get(&id_text(id))
         .filter(|till| is_visible(till, by));
-    let why =
-        "the cash session does not exist, or belongs to other staff. Choose one from the list";
+    let why = units::message!("till.unknown");
     till.cloned()
         .ok_or_else(|| Problem::new(Reason::UnknownTill, why))
 }

@@ -84,9 +84,8 @@ impl Admin {
     ) -> Result<PutMailServer, Problem> {
         let mut put = server.to_stored(organiser(named, by)?.unwrap_or_default())?;
         // The owner of a mail server can read the links that reset passwords.
-        self.must_not_outlive(by, 0).map_err(|_| {
-            Problem::new(Reason::Forbidden, "an account that expires cannot change the mail server. Ask a colleague whose account does not")
-        })?;
+        self.must_not_outlive(by, 0)
+            .map_err(|_| Problem::new(Reason::Forbidden, units::message!("smtp.expires")))?;
         put.is_trusted = by.organiser.is_none() && by.role.may(Right::ManageNodes);
         let known = self
             .parts

@@ -52,9 +52,9 @@ impl Admin {
                 );
                 return Err(Problem::new(Reason::Conflict, why).into());
             }
-            let why = format!(
-                "cannot confirm the clock of node {node_id}: it shows {}, but you gave {}. If your time is right, \
-                 correct the node's system clock",
+            let why = units::message!(
+                "clock.differs",
+                node_id,
                 in_seconds(clock.status().proposed_ms),
                 in_seconds(stated_ms)
             );

@@ -22,11 +22,8 @@ pub(crate) fn not_looked(why: NotLooked) -> Problem {
             "too many people are signing in at once. Try again shortly",
         )
         .retry_after_ms(1000),
-        NotLooked::TooOften(over) => Problem::new(
-            Reason::Busy,
-            "too many sign-in attempts for this username. Try again in a minute",
-        )
-        .retry_after_ms(over.retry_after.as_millis() as u32),
+        NotLooked::TooOften(over) => Problem::new(Reason::Busy, units::message!("team.often"))
+            .retry_after_ms(over.retry_after.as_millis() as u32),
     }
 }
 

@@ -17,6 +17,7 @@ use onsale_auth::secret::random;
 use onsale_auth::{password, password_link, username};
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{Access, PutKey, ReplaceKey};
+use units::message;
 
 use crate::Admin;
 use crate::notifications::StaffEmail;
@@ -112,11 +113,8 @@ impl Admin {
             earlier
         } else {
             let map = self.parts.cluster.map();
-            let key_id = usernames::new_id(&map, &name, &organiser).map_err(|problem| {
-                problem.because(format!(
-                    "the address {name} is already in the team. Edit that member instead"
-                ))
-            })?;
+            let key_id = usernames::new_id(&map, &name, &organiser)
+                .map_err(|problem| problem.because(message!("team.exists", name)))?;
             if map
                 .keys
                 .values()
@@ -160,7 +158,7 @@ impl Admin {
         let roles = self.grant(by, &request, access)?;
         if before.key_id == by.key_id && (!roles.may_manage(by.role) || access.until_ms != until_ms)
         {
-            let why = "you cannot end your own access or your permission to manage the team. Ask a colleague";
+            let why = message!("team.self");
             return Err(Problem::new(Reason::Forbidden, why).into());
         }
         if !roles.has(Role::BoxOffice) {
@@ -233,9 +231,7 @@ impl Admin {
         if until_ms.is_some_and(|until_ms| {
             until_ms == 0 || (until_ms != access.until_ms && until_ms <= self.now_ms())
         }) {
-            return Err(Problem::bad_request(
-                "the end of access must be in the future",
-            ));
+            return Err(Problem::bad_request(message!("team.past")));
         }
         access.until_ms = until_ms.unwrap_or(0);
         self.must_not_outlive(by, access.until_ms)?;
@@ -267,7 +263,7 @@ impl Admin {
         };
         let key = key
             .filter(|key| member(key).is_some())
-            .ok_or_else(|| Problem::new(Reason::UnknownKey, "there is no such team member"))?;
+            .ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))?;
         if !self.may_edit(by, key) {
             return Err(Problem::new(
                 Reason::Forbidden,

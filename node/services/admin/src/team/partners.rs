@@ -281,10 +281,7 @@ impl Admin {
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());
         }
-        let why = format!(
-            "until: must be no later than {}, when your own key expires",
-            moment_text(ends_ms)
-        );
+        let why = units::message!("team.outlive", moment_text(ends_ms));
         Err(Problem::new(Reason::Forbidden, why))
     }
 

@@ -13,6 +13,7 @@ use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::Right;
 use onsale_auth::{password, password_link};
 use proto::log::v1::Byline;
+use units::message;
 
 use crate::Admin;
 use crate::team::login::{Token, not_looked};
@@ -33,7 +34,7 @@ impl Admin {
         let key = password_link::verify(&keys, token.trim(), self.now_ms(), |key_id| {
             map.keys.get(key_id)
         });
-        let why = "this link has expired, was already used or has been replaced. Sign in, or ask for a new link";
+        let why = message!("team.link");
         key.filter(|key| self.parts.door.certified(&key.key_id).is_ok())
             .cloned()
             .ok_or_else(|| Problem::new(Reason::Unauthenticated, why))
@@ -48,16 +49,14 @@ impl Admin {
         self.require_feature(Feature::Team)?;
         if !password::LEN.contains(&request.new_password.chars().count()) {
             let (least, most) = password::LEN.into_inner();
-            return Err(Problem::bad_request(format!(
-                "the new password must have {least} to {most} characters"
-            )));
+            return Err(Problem::bad_request(message!("team.length", least, most)));
         }
         let key = match (request.token, request.name, request.password) {
             (Some(token), None, None) => self.linked(&token)?,
             (None, Some(name), Some(current)) => match self.check_password(&name, current).await {
                 // The status 401 would tell the console that its session has ended.
                 Err(problem) if problem.is(Reason::Unauthenticated) => {
-                    return Err(Problem::bad_request("the current password is incorrect"));
+                    return Err(Problem::bad_request(message!("team.current")));
                 }
                 checked => checked?,
             },

@@ -59,8 +59,7 @@ impl Admin {
     pub async fn session_by_link(&self, secret: &str, life: Duration) -> Result<Token, Problem> {
         // Before the link is spent, so that a failure here does not cost it.
         self.must_have_signing_key().await?;
-        let why = "this link has already been used or is more than 30 minutes old. Sign in with the \
-             key that was printed with it";
+        let why = units::message!("first.link");
         let key_id = self.first_link.take(secret, self.now_ms());
         self.stand_in(
             &key_id.ok_or_else(|| Problem::new(Reason::Unauthenticated, why))?,

@@ -19,6 +19,7 @@ use onsale_auth::role::Right;
 use onsale_engine::master_key::sign_on_context;
 use proto::log::v1::PutIdentityProvider;
 use proto::log::v1::map_change::Change;
+use units::message;
 
 use crate::erased::apart;
 use crate::team::login::Token;
@@ -66,9 +67,8 @@ impl Admin {
         self.require_feature(Feature::Team)?;
         let owner = organiser(named, by)?.unwrap_or_default();
         // The provider can sign in as any member, for as long as it is set up.
-        self.must_not_outlive(by, 0).map_err(|problem| {
-            problem.because("only somebody whose access has no end date can change single sign-on")
-        })?;
+        self.must_not_outlive(by, 0)
+            .map_err(|problem| problem.because(message!("team.temporary")))?;
         let mut put = PutIdentityProvider {
             organiser: owner.clone(),
             ..Default::default()
@@ -195,12 +195,7 @@ impl Admin {
             .email()
             .filter(|email| email.split('@').next().is_some_and(str::is_ascii));
         let name = email.and_then(|email| team::username(email).ok());
-        let name = name.ok_or_else(|| {
-            refused(
-                "the provider sent no verified email address. Verify yours there, or have its administrator add the email claim"
-                    .into(),
-            )
-        })?;
+        let name = name.ok_or_else(|| refused(message!("team.unverified").into()))?;
         let map = self.parts.cluster.map();
         let own = usernames::named(&map, &name)
             .filter(|key| member(key).is_some() && served_by(key) == owner);
@@ -211,11 +206,7 @@ impl Admin {
                 !usernames::organiser_of(key).is_empty(),
             )
         });
-        let key = key.ok_or_else(|| {
-            refused(format!(
-                "the address {name} is not in the team, or its role cannot use this provider. Use your password, or ask for an invitation"
-            ))
-        })?;
+        let key = key.ok_or_else(|| refused(message!("team.stranger", name)))?;
         match self.member_view(key, None).status {
             "active" => {}
             "invited" => {
@@ -223,9 +214,7 @@ impl Admin {
                     .await?
             }
             _ => {
-                return Err(refused(
-                    "your invitation or access has expired. Ask your manager to renew it".into(),
-                ));
+                return Err(refused(message!("team.expired").into()));
             }
         }
         self.stand_in(&key.key_id, lifetime).await

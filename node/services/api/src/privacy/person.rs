@@ -79,7 +79,7 @@ impl Person {
             _ if text.is_empty() => None,
             "mail" => units::email::to_ascii(text)
                 .err()
-                .map(|why| format!("must be an email address such as ada@example.org, but {why}")),
+                .map(|why| units::message!("order.email", why)),
             "phone" => units::phone::read(text)
                 .err()
                 .map(|why| format!("must be a phone number such as +44 7700 900123, but {why}")),

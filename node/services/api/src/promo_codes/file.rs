@@ -47,7 +47,7 @@ fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sh
     };
     match (&sheets.iter().filter(fits).collect::<Vec<_>>()[..], sheets) {
         ([sheet], _) => Ok(*sheet),
-        (_, []) => Err("the file is empty".into()),
+        (_, []) => Err(units::message!("import.empty").into()),
         (_, [only]) if only.name.is_empty() => {
             Err("a CSV file has no sheets. Leave out the option `sheet`".into())
         }

@@ -119,9 +119,9 @@ pub fn places(field: &str, from_one: &[u16]) -> Result<Vec<u16>, Problem> {
 impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
         let until_ms = instant("until", &self.until)?;
-        (until_ms > now_ms)
-            .then_some(until_ms)
-            .ok_or_else(|| Problem::bad_request("until: must be in the future"))
+        (until_ms > now_ms).then_some(until_ms).ok_or_else(|| {
+            Problem::bad_request(format!("until: {}", units::message!("input.future")))
+        })
     }
 
     pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {

@@ -215,9 +215,7 @@ fn phone(typed: &str) -> Result<String, Problem> {
     if !phone.is_empty()
         && let Err(why) = units::phone::read(&phone)
     {
-        return Err(Problem::bad_request(format!(
-            "phone: must be a phone number such as +44 7700 900123, but {why}"
-        )));
+        return Err(Problem::bad_request(units::message!("sell.phone", why)));
     }
     Ok(phone)
 }

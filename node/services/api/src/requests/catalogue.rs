@@ -5,6 +5,7 @@ use proto::channel::v1::{EventOrder, SearchEventsRequest};
 use proto::log::v1::{ListedMedium, ListedName, ListedText, PutListing};
 use schemars::JsonSchema;
 use serde::Deserialize;
+use units::message;
 
 use super::{moment, text};
 use crate::listing::{Listing, Medium, Text};
@@ -57,9 +58,8 @@ impl CatalogueQuery {
         };
         let amount = |field: &str, text: &String| {
             let currency = prices::Currency::of(&self.currency);
-            let currency = currency.ok_or_else(|| {
-                Problem::bad_request("currency: is required with a price, for example EUR")
-            })?;
+            let currency =
+                currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
             prices::amount(text, &currency)
                 .map_err(|why| Problem::bad_request(format!("{field}: {why}")))
         };
@@ -107,11 +107,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
     } = listing;
     text("kind", &kind, false)?;
     text("city", &city, false)?;
-    let unknown = || {
-        Problem::bad_request(format!(
-            "zone: {zone:?} is not a valid time zone, such as Europe/Berlin"
-        ))
-    };
+    let unknown = || Problem::bad_request(message!("input.zone", zone));
     let mut texts = texts
         .into_iter()
         .map(listed_text)
@@ -142,10 +138,7 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
         is_draft: draft,
     };
     if put.encoded_len() > LISTING_BYTES_MAX {
-        let problem = Problem::new(
-            Reason::TooLarge,
-            "the texts and links of an event must not exceed 16,000 bytes in total",
-        );
+        let problem = Problem::new(Reason::TooLarge, message!("input.texts"));
         return Err(problem.with("bytes", put.encoded_len()));
     }
     Ok(put)
@@ -211,9 +204,7 @@ fn listed_medium(
     } else if !is_web
         || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter))
     {
-        return Err(Problem::bad_request(format!(
-            "media.url: {url:?} is not a valid URL, such as https://example.org/poster.jpg"
-        )));
+        return Err(Problem::bad_request(message!("input.url", url)));
     }
     let language = if tag.is_empty() {
         tag
@@ -238,11 +229,9 @@ pub fn language(field: &str, tag: &str) -> Result<String, Problem> {
     }) && parts.all(|part| {
         (1..=8).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
     });
-    is_tag.then_some(language).ok_or_else(|| {
-        Problem::bad_request(format!(
-            "{field}: {tag:?} is not a valid language tag, such as en or zh-Hant"
-        ))
-    })
+    is_tag
+        .then_some(language)
+        .ok_or_else(|| Problem::bad_request(message!("input.language", field, tag)))
 }
 
 #[cfg(test)]

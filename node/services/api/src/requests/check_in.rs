@@ -43,7 +43,8 @@ pub struct Upload {
 pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
         return Err(Problem::bad_request(format!(
-            "{field}: must be 64 bytes or fewer"
+            "{field}: {}",
+            units::message!("input.bytes", 64)
         )));
     }
     text(field, name, true)?;

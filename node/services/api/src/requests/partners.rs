@@ -21,7 +21,10 @@ impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
         text("name", &self.name, true)?;
         match self.partner_id {
-            Some(0) => Err(Problem::bad_request("partner_id: must be 1 or more")),
+            Some(0) => Err(Problem::bad_request(format!(
+                "partner_id: {}",
+                units::message!("input.one")
+            ))),
             _ => Ok(()),
         }
     }

@@ -81,7 +81,8 @@ impl OrderQuery {
     pub fn filter(&self) -> Result<Filter, Problem> {
         if self.q.len() > WORDS_BYTES_MAX {
             return Err(Problem::bad_request(format!(
-                "q: must be {WORDS_BYTES_MAX} bytes or fewer"
+                "q: {}",
+                units::message!("input.bytes", WORDS_BYTES_MAX)
             )));
         }
         let at = |field, text: &Option<String>, none| {

@@ -4,6 +4,7 @@ use domain::ids::ChannelId;
 use domain::rules::{ChannelRules, SaleRules};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use super::milliseconds;
 use crate::problem::Problem;
@@ -58,12 +59,16 @@ impl Rules {
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
         let life_s = self.hold_life_max_s;
         if self.hold_seats_max == 0 {
-            return Err(Problem::bad_request(
-                "rules.hold_seats_max: must be 1 or more",
-            ));
+            return Err(Problem::bad_request(format!(
+                "rules.hold_seats_max: {}",
+                message!("input.one")
+            )));
         }
         if self.hold_ttl_s == 0 {
-            return Err(Problem::bad_request("rules.hold_ttl_s: must be 1 or more"));
+            return Err(Problem::bad_request(format!(
+                "rules.hold_ttl_s: {}",
+                message!("input.one")
+            )));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
         let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", life_s)?;
@@ -77,8 +82,8 @@ impl Rules {
             .windows(2)
             .find(|pair| pair[0].channel == pair[1].channel)
         {
-            return Err(Problem::bad_request(format!(
-                "rules.channels: channel {} is listed twice",
+            return Err(Problem::bad_request(message!(
+                "input.channel",
                 pair[0].channel.0
             )));
         }
@@ -108,12 +113,12 @@ impl Channel {
         if let Some(cap) = cap
             && floor > cap
         {
-            return Err(Problem::bad_request(format!(
-                "rules.channels.floor: {floor} of channel {channel} is more than its cap, {cap}"
-            ))
-            .with("channel", channel)
-            .with("floor", floor)
-            .with("cap", cap));
+            return Err(
+                Problem::bad_request(message!("input.floor", floor, channel, cap))
+                    .with("channel", channel)
+                    .with("floor", floor)
+                    .with("cap", cap),
+            );
         }
         Ok(ChannelRules {
             channel: ChannelId(channel),
@@ -127,11 +132,10 @@ impl Channel {
 fn within_life(field: &str, ttl_s: u32, life_s: u32) -> Result<(), Problem> {
     match ttl_s <= life_s {
         true => Ok(()),
-        false => Err(Problem::bad_request(format!(
-            "{field}: {ttl_s} s exceeds the maximum hold lifetime \
-             (rules.hold_lifetime_max_s is {life_s})"
-        ))
-        .with("hold_ttl_s", ttl_s)
-        .with("hold_life_max_s", life_s)),
+        false => Err(
+            Problem::bad_request(message!("input.hold", field, ttl_s, life_s))
+                .with("hold_ttl_s", ttl_s)
+                .with("hold_life_max_s", life_s),
+        ),
     }
 }

@@ -53,7 +53,10 @@ impl SeatList {
         if let Some(purpose) = &self.purpose {
             text("purpose", purpose, true)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
-                let why = format!("purpose: must be {PURPOSE_BYTES_MAX} bytes or fewer");
+                let why = format!(
+                    "purpose: {}",
+                    units::message!("input.bytes", PURPOSE_BYTES_MAX)
+                );
                 return Err(Problem::bad_request(why));
             }
         }
@@ -158,7 +161,7 @@ impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
         let is_control = |letter: char| units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
-            let why = format!("note: must be {NOTE_BYTES_MAX} bytes or fewer");
+            let why = format!("note: {}", units::message!("input.bytes", NOTE_BYTES_MAX));
             return Err(Problem::bad_request(why));
         }
         if self.note.chars().any(is_control) {

@@ -128,7 +128,7 @@ impl Draft {
     /// Refuses a draft that has a conflict or an error.
     pub fn check(&self) -> Result<(), Problem> {
         if let Some(conflict) = self.conflicts.first() {
-            let why = "a setting that you edited has changed since you read it. Review the saved value, and save again";
+            let why = units::message!("terms.changed");
             return Err(
                 Problem::new(Reason::Conflict, why).with("setting", conflict.path.join("."))
             );
@@ -182,10 +182,7 @@ impl Editor<'_> {
                     .iter()
                     .filter(|it| it.who_in(&list.list).is_none())
                 {
-                    let why = format!(
-                        "{:?} has generated or imported promo codes. Withdraw them first",
-                        target.id
-                    );
+                    let why = units::message!("terms.added", target.id);
                     self.error(&["prices", "rule"], why);
                 }
                 self.draft.list = Some(list);
@@ -272,7 +269,7 @@ impl Editor<'_> {
             Err(problem) => match problem.detail.split_once(": ") {
                 Some((key, why)) => self.error(
                     &["window", key],
-                    why.replace("sale_closes_at", "closing time"),
+                    units::message::reword(why, why.replace("sale_closes_at", "closing time")),
                 ),
                 None => self.error(&["window"], problem.detail.clone()),
             },

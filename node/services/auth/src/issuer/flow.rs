@@ -12,6 +12,7 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde::Deserialize;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
+use units::message;
 use ureq::http::{Response, Uri};
 use ureq::{Agent, Body};
 
@@ -89,15 +90,11 @@ impl Client {
         let issuer = self.config.issuer.trim_end_matches('/');
         let url = format!("{issuer}{DISCOVERY_PATH}");
         let text = self.call(&url, |agent| agent.get(&url).call())?;
-        let found: Discovery = serde_json::from_str(&text).map_err(|_| {
-            anyhow!(
-                "the URL {url} is not an OpenID Connect discovery document. Check the issuer URL"
-            )
-        })?;
+        let found: Discovery =
+            serde_json::from_str(&text).map_err(|_| anyhow!(message!("team.discovery", url)))?;
         ensure!(
             found.issuer.trim_end_matches('/') == issuer,
-            "the provider calls itself {:.200}. Use that as the issuer URL",
-            found.issuer
+            message!("team.issuer", found.issuer)
         );
         ensure!(
             is_secure(&found.authorization_endpoint),
@@ -171,10 +168,10 @@ impl Client {
         ensure!(
             fields.get("state") == Some(&self.derive("state", attempt))
                 && fields.get("iss").is_none_or(is_ours),
-            "the provider's response belongs to another attempt. Try again"
+            message!("team.attempt")
         );
         if let Some(error) = fields.get("error_description").or(fields.get("error")) {
-            bail!("the provider refused the sign-in: {error:.200}");
+            bail!(message!("team.refused", error));
         }
         fields
             .remove("code")
@@ -195,7 +192,7 @@ impl Client {
         ensure!(
             claims.text("nonce") == Some(self.derive("nonce", attempt).as_str())
                 && claims.text("azp").is_none_or(|party| party == client_id),
-            "the provider's response belongs to another attempt. Try again"
+            message!("team.attempt")
         );
         Ok(claims)
     }
@@ -254,7 +251,7 @@ impl Client {
         url: &str,
         send: impl FnOnce(Agent) -> Result<Response<Body>, ureq::Error>,
     ) -> anyhow::Result<String> {
-        let unreachable = |why: String| anyhow!("cannot reach {url:.200}: {why}");
+        let unreachable = |why: String| anyhow!(message!("team.reach", url, why));
         let agent = (self.connect)(url).map_err(unreachable)?;
         let mut response = send(agent).map_err(|error| unreachable(error.to_string()))?;
         let text = response
@@ -269,15 +266,12 @@ impl Client {
         let body: Value = serde_json::from_str(&text).unwrap_or_default();
         match body["error"].as_str() {
             Some("invalid_client" | "unauthorized_client") => {
-                bail!("the provider does not accept the client ID or secret. Check both")
+                bail!(message!("team.client"))
             }
             Some("invalid_grant") => {
                 bail!("the provider's code has expired or was already used. Try again")
             }
-            _ => bail!(
-                "the URL {url:.200} answered with status {}. Check the issuer URL and the provider",
-                response.status().as_u16()
-            ),
+            _ => bail!(message!("team.status", url, response.status().as_u16())),
         }
     }
 }

@@ -85,7 +85,7 @@ impl Search {
             ("organiser", organiser, NAME_BYTES_MAX),
         ] {
             if text.len() > max {
-                return Err(Fault(field, format!("must be {max} bytes or fewer")));
+                return Err(Fault(field, units::message!("input.bytes", max)));
             }
         }
         let currency = currency.trim().to_uppercase();

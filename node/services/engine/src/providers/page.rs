@@ -82,6 +82,5 @@ fn whole(body: &str) -> String {
 }
 
 fn escaped(text: &str) -> String {
-    let text = text.replace('&', "&amp;").replace('"', "&quot;");
-    text.replace('<', "&lt;").replace('>', "&gt;")
+    maud::Render::render(text).into_string()
 }

@@ -191,8 +191,7 @@ fn connect(settings: &Settings) -> Result<serde_json::Value, &'static str> {
     if !text("account_id").starts_with("acct_") {
         return Err("account_id: must begin with acct_");
     }
-    let share = basis_points(text("fee_percent"))
-        .ok_or("fee_percent: must be at least 0 and below 100, with at most two decimals")?;
+    let share = basis_points(text("fee_percent")).ok_or(units::message!("accounts.fee"))?;
     let fixed: u32 = text("fee_fixed")
         .parse()
         .map_err(|_| "fee_fixed: must be a whole number of minor units, such as 30 for 0.30 EUR")?;

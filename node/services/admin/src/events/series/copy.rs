@@ -74,16 +74,10 @@ impl Admin {
         }
         let mut warnings = Vec::new();
         if has_room {
-            warnings.push(
-                "waiting rooms are not copied: enable one for each performance that needs it"
-                    .into(),
-            );
+            warnings.push(units::message!("setup.rooms").into());
         }
         if event.zone.name() == "UTC" || event.zone.name().starts_with(['+', '-']) {
-            warnings.push(format!(
-                "the event's time zone is {}, so the start times do not follow daylight saving time",
-                event.zone.name()
-            ));
+            warnings.push(units::message!("setup.zone", event.zone.name()));
         }
         let seats = replica
             .seats(false)

@@ -103,7 +103,7 @@ impl PaymentAccountForm {
             let why = match field {
                 Field::Address | Field::Text if !settings.contains_key(*name) => "is required",
                 Field::Secret if !secrets.contains_key(*name) => {
-                    "is required for a new account or API address"
+                    units::message!("accounts.again")
                 }
                 _ => continue,
             };

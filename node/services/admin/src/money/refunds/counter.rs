@@ -12,6 +12,7 @@ use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use crate::money::refunds::notes;
 use crate::money::till::{self, PaymentMethod};
@@ -137,24 +138,17 @@ pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusa
     };
     let why = match problem.reason.as_str() {
         "AMOUNT_NOT_ALLOWED" => {
-            let why =
-                "the amount has changed since it was quoted. Check the new amount and try again";
+            let why = message!("refund.changed");
             return Problem::new(Reason::Conflict, why).into();
         }
         "NOT_RETURNABLE" => not_allowed,
-        "PART_OF_SEASON" => {
-            "one performance of a season ticket can be refunded or exchanged only with a manager's override"
-        }
-        "PAYMENT_OPEN" => {
-            "an exchange for these tickets is still being completed. Try again in a minute"
-        }
+        "PART_OF_SEASON" => message!("refund.season"),
+        "PAYMENT_OPEN" => message!("refund.unfinished"),
         "ANOTHER_CURRENCY" => {
             "the other event has no prices in this order's currency. Refund the tickets and sell new ones"
         }
         "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones",
-        "TICKET_USED" => {
-            "a selected ticket is checked in. If that was a mistake, undo the scan first"
-        }
+        "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };
     problem.because(why).into()
@@ -163,9 +157,9 @@ pub(crate) fn reworded(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusa
 impl RefundTerms {
     fn not_allowed(self) -> &'static str {
         if self == RefundTerms::Void {
-            "only a whole, unchanged sale at the counter can be voided, within 30 minutes. Refund the tickets instead"
+            message!("refund.void")
         } else {
-            "the event policy allows no refund of these tickets now. A manager can override it"
+            message!("refund.policy")
         }
     }
 }

@@ -185,10 +185,7 @@ pub async fn pay_out(
     if let Err(Refusal::Problem(problem)) = &mut paid
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
     {
-        problem.detail =
-            "this is not the amount that is owed, perhaps because a colleague has paid it. \
-                          Check the order before you hand over any money"
-                .into();
+        problem.detail = units::message!("till.paid").into();
     }
     paid
 }

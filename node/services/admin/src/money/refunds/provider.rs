@@ -10,6 +10,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, responses};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use crate::Admin;
 
@@ -79,7 +80,7 @@ pub async fn record(
     let reference = ask.reference.trim();
     requests::text("reference", reference, false)?;
     if ask.amount.is_some_and(|amount| amount <= 0) {
-        return Err(Problem::bad_request("amount: must be greater than zero").into());
+        return Err(Problem::bad_request(format!("amount: {}", message!("money.positive"))).into());
     }
     if admin
         .strays(Some(event_id))
@@ -109,7 +110,7 @@ pub async fn record(
             .iter()
             .chain(&charge.outside().refunds);
         if !reference.is_empty() && known.any(|(_, it)| it.reference == reference) {
-            "reference: a different refund is recorded under it. Enter another reference".into()
+            message!("payments.reference").into()
         } else if at_provider && !ask.force && charge.outside().reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
@@ -117,15 +118,11 @@ pub async fn record(
                 shown(charge.outside().reported(), charge.money.currency())
             )
         } else if !at_provider && most < charge.owed() {
-            "the provider is still asked for this refund, so the buyer could be paid twice. Check in its dashboard \
-             that the refund is not pending, then repeat with force".into()
+            message!("payments.twice").into()
         } else if most == 0 {
             "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first".into()
         } else {
-            format!(
-                "amount: enter the amount that was paid, at most {}",
-                shown(most, charge.money.currency())
-            )
+            message!("payments.most", shown(most, charge.money.currency()))
         }
     })
 }

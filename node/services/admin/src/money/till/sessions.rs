@@ -10,6 +10,7 @@ use proto::log::v1::map_change::Change;
 use proto::log::v1::{Till, TillAction, TillStep};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use units::message;
 
 use super::events::{Caller, TillEvent};
 use super::takings::{self, EventTakings, TakingsQuery};
@@ -185,7 +186,7 @@ pub async fn move_cash(
     requests::text("note", &body.note, true)?;
     let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
     if amount == 0 {
-        return Err(Problem::bad_request("amount: must not be zero").into());
+        return Err(Problem::bad_request(message!("till.zero")).into());
     }
     append(
         caller,
@@ -219,13 +220,13 @@ pub async fn close(
         && !body.allow_incomplete
         && let Some(event) = unavailable.first()
     {
-        let why = "an event is unavailable, so the expected cash may be wrong. Try again later, or allow an incomplete closing";
+        let why = message!("till.incomplete");
         return Err(Problem::new(Reason::Conflict, why)
             .with("event_id", event.event_id)
             .into());
     }
     if is_open && body.expected.is_some_and(|shown| shown != expected) {
-        let why = "money went into or out of this till while you were counting. Check the count, and close it again";
+        let why = message!("till.changed");
         return Err(Problem::new(Reason::TillChanged, why)
             .with("expected", expected)
             .into());

@@ -1,0 +1,65 @@
+"""Checks that the catalogue of messages, its uses in Rust and JavaScript, and its translations agree."""
+
+import json
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+CONSOLE = ROOT / "node/interfaces/http/console"
+# Translations leave out these arguments, which are English phrases or mean nothing to staff.
+OMITTED = {
+    "input.hold": {"field", "seconds"},
+    "input.language": {"field"},
+    "input.name": {"id"},
+    "money.most": {"what"},
+    "order.email": {"why"},
+    "payments.wait": {"key"},
+}
+
+
+def read(*patterns: str) -> str:
+    return "".join(file.read_text() for pattern in patterns for file in ROOT.glob(pattern))
+
+
+def placeholders(template: str) -> list[str]:
+    return re.findall(r"\{(\w+)", template)
+
+
+def count_arguments(code: str, start: int) -> int:
+    """Counts the arguments from `start` to the end of the enclosing call."""
+    depth = count = 0
+    for token in re.compile(r'"(?:\\.|[^"\\])*"|[()]|,(?!\s*\))').finditer(code, start):
+        depth += {"(": 1, ")": -1}.get(token[0], 0)
+        count += depth == 0 and token[0] == ","
+        if depth < 0:
+            break
+    return count
+
+
+def violations() -> Iterator[str]:
+    lines = read("node/formats/units/src/messages.txt").splitlines()[1:]
+    english = {id: template for id, _, template in (line.partition(" = ") for line in lines)}
+    texts = [text for file in CONSOLE.glob("text/zh/*.json") for text in json.loads(file.read_text()).items()]
+    chinese = {key.removeprefix("detail."): text for key, text in texts if key.startswith("detail.")}
+    rust, proto = read("node/*/*/src/**/*.rs"), read("proto/**/*.proto")
+    used = {*re.findall(r'"(\w+\.[\w.]+)"', rust), *re.findall(r"REJECTION_REASON_(\w+)", proto)}
+
+    yield from (f"{id} has no translation" for id in english.keys() - chinese.keys())
+    yield from (f"{id} is translated, but is not in messages.txt" for id in chinese.keys() - english.keys())
+    yield from (f"{id} is not used" for id in english.keys() - used)
+    for id in english.keys() & chinese.keys():
+        if set(placeholders(english[id])) - OMITTED.get(id, set()) != set(placeholders(chinese[id])):
+            yield f"the translation of {id} has different arguments"
+    for call in re.finditer(r'message!\(\s*"([^"]+)"', rust):
+        if not english.get(call[1]) or len(placeholders(english[call[1]])) != count_arguments(rust, call.end()):
+            yield f"a use of {call[1]} does not fit messages.txt"
+    door = read("node/interfaces/http/console/door/*.js")
+    for id, template in re.findall(r'\bsentence\(\s*"([^"]+)",\s*"([^"]+)"', door):
+        if english.get(id) != template:
+            yield f"the door page's {id} differs from messages.txt"
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(sorted(violations())) or None)
