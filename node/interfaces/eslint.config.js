@@ -6,5 +6,7 @@ import globals from "globals";
 export default [
   js.configs.recommended,
   { languageOptions: { sourceType: "module", globals: globals.browser } },
+  { rules: { curly: ["error", "multi-line"] } },
+  { files: ["**/*.js"], rules: { "no-sequences": ["error", { allowInParentheses: false }], "no-void": "error" } },
   { files: ["**/*.mjs"], languageOptions: { globals: globals.nodeBuiltin } },
 ];

@@ -37,7 +37,7 @@ declare namespace Http {
     : Partial<Record<QueryName<Operation<Method, P>>, unknown>>;
   type QueryName<O> = O extends { parameters: { query?: infer Q } } ? keyof NonNullable<Q> : never;
 
-  /** The body of a request, or `undefined` if it has none. Media types other than JSON are sent as text or as a file. */
+  /** The body of a request, or `undefined` if it has none. Anything but JSON is sent as a string or a file. */
   type Body<M extends Method, P> = BodyOf<Operation<M, P>>;
   type BodyOf<O> = O extends { requestBody: { content: infer C } }
     ? { [T in keyof C]: T extends "application/json" ? C[T] : string | Blob }[keyof C]

@@ -50,32 +50,33 @@ export async function tab(
     ...options,
   });
   const page = await context.newPage();
-  const [faults, allowed] = [[], ["data:", "blob:", node.url, ...origins]];
+  const [errors, allowed] = [[], ["data:", "blob:", node.url, ...origins]];
   nodes.set(page, node);
   page.setDefaultTimeout(PATIENCE_MS);
-  page.on("pageerror", (error) => faults.push(error.stack));
+  page.on("pageerror", (error) => errors.push(error.stack));
   // The browser logs each refusal of the API; the page shows those that matter.
   page.on(
     "console",
-    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()),
+    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && errors.push(line.text()),
   );
   page.on(
     "request",
-    (request) => allowed.some((start) => request.url().startsWith(start)) || faults.push(`asks ${request.url()}`),
+    (request) => allowed.some((start) => request.url().startsWith(start)) || errors.push(`asks ${request.url()}`),
   );
   await page.addInitScript(() =>
     addEventListener("securitypolicyviolation", (event) => console.error(`violates ${event.violatedDirective}`)),
   );
   test.after(async () => {
     await context.close();
-    assert.deepEqual(faults, []);
+    assert.deepEqual(errors, []);
   });
-  if (key)
+  if (key) {
     await context.request.post(`${node.url}/v1/session`, {
       data: { key },
       headers: { "x-onsale-console": "1" },
       failOnStatusCode: true,
     });
+  }
   return page;
 }
 
@@ -119,7 +120,10 @@ const VIEWS = [
   [1280, "dark"],
 ].slice(0, process.env.VIEWS === "all" ? 4 : 2);
 
-/** Checks the page's present state for accessibility and sideways scrolling, on a desktop and a phone, and takes pictures. */
+/**
+ * Checks the page's present state for accessibility and sideways scrolling, on a desktop and a phone, and takes
+ * pictures.
+ */
 export async function inspect(page, name) {
   const [viewport, isDark] = [
     page.viewportSize(),
@@ -130,7 +134,7 @@ export async function inspect(page, name) {
     await page.emulateMedia({ colorScheme });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
   };
-  const faults = [];
+  const errors = [];
   for (const [width, colorScheme] of VIEWS) {
     const view = `${name}-${width}-${colorScheme}`;
     await show({ width, height: 840 }, colorScheme);
@@ -138,14 +142,14 @@ export async function inspect(page, name) {
     const wide = await page
       .locator("html, dialog")
       .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.localName));
-    faults.push(
+    errors.push(
       ...[...(await violations(page)), ...wide.map((tag) => `${tag} scrolls sideways`)].map(
-        (fault) => `${view}: ${fault}`,
+        (error) => `${view}: ${error}`,
       ),
     );
   }
   await show(viewport, isDark ? "dark" : "light");
-  assert.deepEqual(faults, []);
+  assert.deepEqual(errors, []);
 }
 
 export const press = (within, name) =>

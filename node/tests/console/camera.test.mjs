@@ -125,8 +125,9 @@ test("an offline phone reads tickets on a screen and on paper, tilted and dim", 
     return screen(buyer, "img[src^='data:image/png']");
   }
   const tickets = [];
-  for (const name of Object.keys(SCENES))
+  for (const name of Object.keys(SCENES)) {
     tickets.push([name, await (/screen|mode/.test(name) ? screenTicket : paperTicket)(`Ada ${name}`)]);
+  }
   await pair(page, event, "North 1");
   await offline(page);
   for (const [name, ticket] of tickets) {

@@ -123,8 +123,8 @@ test("a manager's reservation survives a lost answer, and a clerk changes and se
   await inspect(page, "counter-collect-zh");
   await page.locator("summary", { hasText: zh["sell.more"] }).click();
   await page.locator("[type=email]").fill("zoe@example.org");
-  const [answer] = await Promise.all([page.waitForResponse("**/counter/orders"), press(page, /^售出 2 张/)]);
-  const { details } = await rig.node.call("GET", `/v1/events/${id}/orders/${(await answer.json()).order_id}/contact`);
+  const [response] = await Promise.all([page.waitForResponse("**/counter/orders"), press(page, /^售出 2 张/)]);
+  const { details } = await rig.node.call("GET", `/v1/events/${id}/orders/${(await response.json()).order_id}/contact`);
   assert.deepEqual([details.email, details.phone], ["zoe@example.org", "+442079460000"]);
   await press(page, zh["sell.next"]);
   const { rows } = await rig.node.call("GET", `/v1/reports/orders?event=${id}`);

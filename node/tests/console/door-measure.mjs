@@ -49,14 +49,16 @@ test(`a door phone with ${TICKETS} tickets`, async (t) => {
     TICKETS - SCANNED,
     (at) => `K${at},Field,${1 + Math.floor(at / 400)},${1 + (at % 400)},50,Zoë Müller${at}`,
   );
-  while (rows.length)
+  while (rows.length) {
     await rig.node.call(
       "POST",
       `/v1/events/${id}/imports?kind=orders`,
       ["Order,Section,Row,Seat,Price,Name", ...rows.splice(0, IMPORT_ROWS)].join("\n"),
     );
-  while (codes.length < SCANNED)
+  }
+  while (codes.length < SCANNED) {
     codes.push(...(await rig.node.sell(id, 4, { name: "Ada Example" })).tickets.map(({ code }) => code));
+  }
 
   const page = await tab(t, { key: null, viewport: { width: 390, height: 840 } });
   await page.goto(`${rig.node.url}/gate`);

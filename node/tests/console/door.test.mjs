@@ -60,8 +60,9 @@ test("a phone scans for an hour while the node is down, survives a reload, and u
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "south", code: tickets[1].code });
   await node.kill();
   assert.match(await scan(page, tickets[0].code), /✕ Stop.*Already checked in/s);
-  for (const text of [tickets[1].code, tickets[2].typed_number, late.code])
+  for (const text of [tickets[1].code, tickets[2].typed_number, late.code]) {
     assert.match(await scan(page, text), /✓ Enter.*offline for Carmen/s);
+  }
 
   await passTime(page, HOUR_MS);
   await page.reload();
@@ -113,19 +114,19 @@ test("the phone gives the node's verdicts", async (t) => {
       },
       [{ by, text }, exit],
     );
-    const told = await call("POST", "gate/redeem", { gate: "North 1", [by]: text, exit });
+    const fromNode = await call("POST", "gate/redeem", { gate: "North 1", [by]: text, exit });
     // The two decide at different times, and the phone always spells a gate as its door.
     const plain = (verdict) => ({
       ...verdict,
       advice: verdict.advice.replace(/\d+ (s|min)\b/g, "moments").replace("north 1", "north-1"),
     });
-    assert.deepEqual(plain(own), plain(told), `${by} ${text}`);
+    assert.deepEqual(plain(own), plain(fromNode), `${by} ${text}`);
     const translated = await page.evaluate(
       async ([advice, zh]) => (await import("/gate/detail.js")).translate(advice, zh),
       [own.advice, texts("zh")],
     );
     assert.doesNotMatch(translated, /[a-z] [a-z]/i, "the advice is translated");
-    reasons.add(told.reason);
+    reasons.add(fromNode.reason);
   }
 
   const [{ code }, { typed_number: number }] = good.tickets;
@@ -150,8 +151,9 @@ test("the phone gives the node's verdicts", async (t) => {
     "3-1",
     "99-1",
     "1-1-B",
-  ])
+  ]) {
     await compare("number", text);
+  }
   await compare("medium", "04:A2");
 
   const otherDay = new Date(inHours(72)).toLocaleDateString("en", { weekday: "short" }).toLowerCase();
@@ -236,11 +238,12 @@ test("a phone forgets a rehearsal when test mode ends", async (t) => {
 test("a real-name ticket needs its document, and each colour has its sound", async (t) => {
   const id = await theatre("Turandot");
   const { order_id, tickets } = await rig.node.sell(id, 2);
-  for (const place of [1, 2])
+  for (const place of [1, 2]) {
     await rig.node.call("PUT", `/v1/events/${id}/orders/${order_id}/tickets/${place}/holder`, {
       holder: "Li Hua",
       document: `P77${place}X`,
     });
+  }
   await rig.node.call("PATCH", `/v1/events/${id}/privacy`, { real_names: true });
   const page = await phone(t, id, "north");
   await page.evaluate(() => {

@@ -57,9 +57,9 @@ async function sell(page, id, count, name, { method = "cash", band, isFree } = {
   await confirm.waitFor();
   if (!isFree) await page.getByLabel("Payment method").selectOption(method);
   await page.getByRole("textbox", { name: /^Name/ }).fill(name);
-  const [answer] = await Promise.all([page.waitForResponse("**/counter/orders"), confirm.click()]);
+  const [response] = await Promise.all([page.waitForResponse("**/counter/orders"), confirm.click()]);
   await page.getByText("Sold: order").waitFor();
-  const order = await answer.json();
+  const order = await response.json();
   return { ...order, href: `#/events/${id}/orders/${order.order_id}` };
 }
 
@@ -113,11 +113,13 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   const [north, south] = [await phone(t, tonight, "North 1"), await phone(t, tonight, "South")];
   await offline(south);
   for (const { code } of [ada.tickets[0], ...critic.tickets]) assert.match(await scan(north, code), /✓/);
-  for (const code of [exchanged, ben.tickets[0].typed_number, ada.tickets[0].code])
+  for (const code of [exchanged, ben.tickets[0].typed_number, ada.tickets[0].code]) {
     assert.match(await scan(south, code), /✓/);
+  }
   for (const door of [north, south]) {
-    for (const { code } of [mistake.tickets[0], eve.tickets[0], ada.tickets[2]])
+    for (const { code } of [mistake.tickets[0], eve.tickets[0], ada.tickets[2]]) {
       assert.match(await scan(door, code), /✕/);
+    }
   }
   await online(south);
   assert.match(await south.locator("#conflicts li").innerText(), /Ada Byron/);

@@ -10,22 +10,22 @@ import { go, rig, tab } from "./browser.mjs";
 
 /** Opens a file and returns its cells that are not empty: type, value, text and formula. */
 function opened(name, ...options) {
-  const { folder } = rig.node;
+  const { folder: directory } = rig.node;
   execFileSync(
     "soffice",
     [
-      `-env:UserInstallation=file://${folder}/office`,
+      `-env:UserInstallation=file://${directory}/office`,
       "--headless",
       ...options,
       "--convert-to",
       "fods",
       "--outdir",
-      folder,
-      join(folder, name),
+      directory,
+      join(directory, name),
     ],
     { stdio: "pipe" },
   );
-  const xml = readFileSync(join(folder, name.replace(/\w+$/, "fods")), "utf8");
+  const xml = readFileSync(join(directory, name.replace(/\w+$/, "fods")), "utf8");
   return [...xml.matchAll(/<table:table-cell ([^>]*value-type[^>]*)>(.*?)<\/table:table-cell>/gs)].map(
     ([, attributes, inner]) => ({
       type: /office:value-type="(\w+)"/.exec(attributes)[1],
@@ -53,8 +53,9 @@ test("a spreadsheet has the screen's rows, with umlauts, Chinese, zeros, dates, 
 
   const cells = opened("orders.xlsx");
   const texts = cells.filter(({ type }) => type === "string").map(({ text }) => text);
-  for (const text of [...names, "00012345678901234567890", String(id), "Total of 4 rows", "Europe/Berlin"])
+  for (const text of [...names, "00012345678901234567890", String(id), "Total of 4 rows", "Europe/Berlin"]) {
     assert.ok(texts.includes(text), text);
+  }
   assert.ok(!texts.includes("Filtered out"));
   assert.equal(await page.locator("tfoot td[data-label='With fees']").innerText(), "€561.60");
   assert.deepEqual(
@@ -65,11 +66,12 @@ test("a spreadsheet has the screen's rows, with umlauts, Chinese, zeros, dates, 
   assert.equal(cells.find(({ type }) => type === "date").text, placed.slice(0, 19).replace("T", " "));
 
   const plain = opened("orders.csv", "--infilter=CSV:44,34,76");
-  for (const name of names)
+  for (const name of names) {
     assert.ok(
       plain.some(({ text }) => text === name),
       name,
     );
+  }
   assert.deepEqual(
     [...cells, ...plain].filter(({ isFormula }) => isFormula),
     [],

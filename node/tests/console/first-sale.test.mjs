@@ -1,4 +1,5 @@
-// From the first start of a node to a scanned ticket. It needs a node of its own, because any use of a key ends the link.
+// From the first start of a node to a scanned ticket. It needs a node of its own, because any use of a key ends the
+// link.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

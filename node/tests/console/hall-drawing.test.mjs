@@ -205,8 +205,9 @@ test("copies get their own names and seat IDs", () => {
 
 test("blocks around the stage face it and do not overlap", () => {
   let drawing = hall();
-  for (const [section, side] of [...Object.entries(SIDES), ["balcony", 0]])
+  for (const [section, side] of [...Object.entries(SIDES), ["balcony", 0]]) {
     drawing = add(drawing, beside(drawing, rows({ section, rows: 4, seats: 20 }), side));
+  }
   const [stage, ...blocks] = drawing.items;
   assert.deepEqual(findings(drawing), []);
   assert.ok(blocks[1].x < stage.x && blocks[4].y > blocks[0].y);
@@ -229,9 +230,11 @@ test("handles change nothing until they move, and resizing keeps the first seat 
     newArea("stage", { angle: 30 }),
     newArea("shape", { shape: "polygon" }),
   ]) {
-    for (const { at, drag } of handlesOf(item, 20))
-      for (const edge of ["left", "top", "right", "bottom"])
+    for (const { at, drag } of handlesOf(item, 20)) {
+      for (const edge of ["left", "top", "right", "bottom"]) {
         near(layoutOf(drag(at)).box[edge], layoutOf(item).box[edge]);
+      }
+    }
   }
   const [{ at, drag }] = handlesOf(block, 20);
   const larger = drag({ x: at.x - 60, y: at.y + 75 });
@@ -241,8 +244,9 @@ test("handles change nothing until they move, and resizing keeps the first seat 
 
 test("the review finds repeated names, overlaps and a missing stage", () => {
   assert.deepEqual(findings(hall(rows(), rows({ y: 100, firstSeat: 5 }))), ["duplicate 2"]);
-  for (let y = -70; y < 70; y += 3.3)
+  for (let y = -70; y < 70; y += 3.3) {
     assert.deepEqual(findings(hall(rows({ x: y, y }), rows({ section: "Other", x: y + 9, y: y - 9 }))), ["overlap 6"]);
+  }
   assert.deepEqual(findings(hall(rows(), newArea("standing", { label: "STALLS" }))), ["name 0"]);
   assert.deepEqual(findings({ bands, items: [rows()] }), ["stage 0"]);
 });

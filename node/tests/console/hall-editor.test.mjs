@@ -50,8 +50,9 @@ const find = (page, name) =>
     for (let y = top; y < bottom; y += 5) {
       for (let x = left; x < right; x += 5) {
         canvas.onpointermove({ offsetX: x - left, offsetY: y - top });
-        if (document.querySelector(".hall-pointed").textContent.toLowerCase().includes(`${name.toLowerCase()} ·`))
+        if (document.querySelector(".hall-pointed").textContent.toLowerCase().includes(`${name.toLowerCase()} ·`)) {
           hits.push([x, y]);
+        }
       }
     }
     return [0, 1].map((axis) => hits.reduce((sum, hit) => sum + hit[axis], 0) / hits.length);
@@ -84,8 +85,9 @@ test("a hall is drawn with the mouse, saved, and edited again", async (t) => {
     ["Seats per row", "8"],
     ["Curve (°)", "30"],
     ["First row", "c"],
-  ])
+  ]) {
     await field(page, label).fill(value);
+  }
   await field(page, "Seat numbers").selectOption("centre");
   await inspect(page, "hall-rows");
   await press(page, "Aisles");

@@ -1,4 +1,5 @@
-// The hall editor with 20,000 seats. Frame times are printed, not asserted: they depend on the machine as much as on the page.
+// The hall editor with 20,000 seats. Frame times are printed, not asserted: they depend on the machine as much as on
+// the page.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

@@ -67,8 +67,9 @@ test("an organiser keeps seats in a whole series, and releases them for one nigh
   await go(page, `#/events/${ids[0]}`);
   await enterStalls(page);
   await page.getByText("Stalls, Row A, Seat 1 · Premium · Wheelchair place · Available").waitFor();
-  for (const key of ["ArrowDown", "Enter", "ArrowRight", "ArrowRight", "ArrowRight", "Shift+Enter"])
+  for (const key of ["ArrowDown", "Enter", "ArrowRight", "ArrowRight", "ArrowRight", "Shift+Enter"]) {
     await page.locator("canvas").press(key);
+  }
   await press(page, "Block 4 seats");
   await page.getByLabel("Reason").fill("<Press>");
   await inspect(page, "house-seats-block");

@@ -8,7 +8,9 @@ import { httpServer } from "../support/http.mjs";
 /** The secret has characters that must be escaped in Basic authentication. */
 export const CLIENT = { client_id: "console", client_secret: "s3cret+/=:% &~" };
 
-/** Reserves the issuer's URL. `serve` then starts the provider for a console, with the claims of accounts by subject. */
+/**
+ * Reserves the issuer's URL. `serve` then starts the provider for a console, with the claims of accounts by subject.
+ */
 export async function identityProvider(test) {
   let onRequest;
   const issuer = await httpServer(test, (request, response) => onRequest(request, response));
@@ -34,10 +36,11 @@ export async function identityProvider(test) {
     onRequest = async (request, response) => {
       if (!request.url.startsWith("/interaction/")) return handle(request, response);
       const accountId = request.url.split("?")[1];
-      if (!accountId)
+      if (!accountId) {
         return response
           .setHeader("content-type", "text/html")
           .end([...Object.keys(accounts), "cancel"].map((sub) => `<p><a href="?${sub}">${sub}</a>`).join(""));
+      }
       if (accountId === "cancel") return provider.interactionFinished(request, response, { error: "access_denied" });
       const grant = new provider.Grant({ accountId, clientId: CLIENT.client_id });
       grant.addOIDCScope("openid email profile groups");

@@ -49,8 +49,12 @@ async function outlast(error, path) {
 
 async function timed(method, path, body) {
   const [start, before] = [performance.now(), ticks()];
-  const answer = await node.call(method, path, body).catch((error) => outlast(error, path));
-  return { ...answer, cpu: (ticks() - before) / 100, seconds: Number(((performance.now() - start) / 1000).toFixed(2)) };
+  const response = await node.call(method, path, body).catch((error) => outlast(error, path));
+  return {
+    ...response,
+    cpu: (ticks() - before) / 100,
+    seconds: Number(((performance.now() - start) / 1000).toFixed(2)),
+  };
 }
 
 try {

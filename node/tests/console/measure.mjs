@@ -82,23 +82,25 @@ async function sellOut(event, partnerKey) {
 
 async function measure(name, work) {
   const [times, before] = [[], megabytes()];
-  let [most, told] = [before, ""];
+  let [most, summary] = [before, ""];
   const watch = setInterval(() => (most = Math.max(most, megabytes())), 20);
   for (let round = 0; round < 3; round++) {
     const begun = performance.now();
-    told = await work();
+    summary = await work();
     times.push(performance.now() - begun);
   }
   clearInterval(watch);
-  console.log(`${name}: ${Math.round(times.sort((a, b) => a - b)[1])} ms, memory +${most - before} MB ${told ?? ""}`);
+  console.log(
+    `${name}: ${Math.round(times.sort((a, b) => a - b)[1])} ms, memory +${most - before} MB ${summary ?? ""}`,
+  );
 }
 
 const get = (path) =>
   measure(path, async () => {
-    const answer = await node.fetch("GET", path);
-    if (!answer.ok) throw new Error(await answer.text());
+    const response = await node.fetch("GET", path);
+    if (!response.ok) throw new Error(await response.text());
     let bytes = 0;
-    for await (const part of answer.body) bytes += part.length;
+    for await (const part of response.body) bytes += part.length;
     return `(${Math.round(bytes / 1000)} kB)`;
   });
 

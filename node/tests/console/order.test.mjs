@@ -101,8 +101,9 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await fillIn(page, { holder: "Bo", email: "bo@buyer.example" }, "Transfer ticket");
   await step(page, "Ticket 1-1 checked in at north").waitFor();
   await until("Bo gets the ticket", () => messages.some((message) => message.includes("bo@buyer.example")));
-  for (const what of ["Contact details saved", "Tickets resent", "Ticket 1-2 transferred"])
+  for (const what of ["Contact details saved", "Tickets resent", "Ticket 1-2 transferred"]) {
     assert.match(await step(page, what).innerText(), /Cleo/);
+  }
   await inspect(page, "order");
 
   const manager = await tab(t, { key: await rig.node.organiser("Opera") });

@@ -10,7 +10,7 @@ import { files, go, picture, press, rig, tab, texts, violations } from "./browse
 /** By name: the page's address, and a call of the API that it cannot do without. */
 let pages, id, queued, order;
 
-async function furnish() {
+async function populate() {
   const { node } = rig;
   const earlier = await node.theatre("Aida", { starts: "2099-01-11T19:30:00+01:00" });
   [id, queued] = [await node.theatre("Aida"), await node.theatre("Die Zauberflöte 魔笛", { open: false })];
@@ -22,8 +22,9 @@ async function furnish() {
     [4, "王芳"],
     [1, ""],
     [6, "Jan de Vries"],
-  ])
+  ]) {
     for (const event of [earlier, id]) await node.sell(event, quantity, { name });
+  }
   order = await node.sell(id, 2, { name: "Zoë Müller", mail: "zoe@example.org" });
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code: order.tickets[0].code });
   await node.call("POST", `/v1/events/${earlier}/pause`);
@@ -58,18 +59,18 @@ async function furnish() {
   };
 }
 
-let furnished;
-before(() => (furnished = until("the node runs", () => rig.node).then(furnish)));
+let populated;
+before(() => (populated = until("the node runs", () => rig.node).then(populate)));
 
 /** Opens each page, and returns what `look` finds wrong there. */
 async function onEach(page, name, look) {
-  await furnished;
+  await populated;
   const found = [];
   for (const [which, [hash]] of Object.entries(pages)) {
     await go(page, hash);
     if (which === "api") await page.getByText("POST /v1/events/{event_id}/counter/holds").click();
-    const faults = [...(await page.locator("main .problem").allInnerTexts()), ...(await look())];
-    found.push(...faults.map((fault) => `${which}: ${fault}`));
+    const errors = [...(await page.locator("main .problem").allInnerTexts()), ...(await look())];
+    found.push(...errors.map((error) => `${which}: ${error}`));
     if (name) await picture(page, `${name}-${which}`);
   }
   return found;
@@ -144,7 +145,7 @@ test("nothing is cut when texts are 1.4 times as long", async (t) => {
 
 for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "operator"]) {
   test(`the role ${role} is offered the pages and actions that the API allows it, and no others`, async (t) => {
-    await furnished;
+    await populated;
     const organiser = ["organiser", "box-office", "scanner"].includes(role) ? "Opera" : undefined;
     const { key, key_id } = await rig.node.call("POST", "/v1/keys", {
       role,
@@ -152,7 +153,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
       partner_id: role === "box-office" ? 1 : undefined,
     });
     const page = await tab(t, { key });
-    /** The bodies are no requests: a caller with the right is told so, and nothing happens. */
+    /** The bodies are invalid, so a caller with the right gets a validation error and nothing changes. */
     const isAllowed = async (method, path) =>
       (await rig.node.fetch(method, path, method === "GET" ? undefined : "[", key)).status !== 403;
     const [of, gone] = [`/v1/events/${id}`, "00000000-0000-7000-8000-000000000000"];
@@ -186,7 +187,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
       ],
     };
     const refused = [];
-    page.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
+    page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
     for (const [name, [hash, needed]] of Object.entries(pages)) {
       await go(page, hash);
       const mayOpen = await isAllowed("GET", needed);
@@ -214,7 +215,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
 }
 
 test("the API viewer tries a call with the user's rights", async (t) => {
-  await furnished;
+  await populated;
   const bens = await tab(t, { key: await rig.node.organiser("Opera") });
   await go(bens, "#/api");
   await bens.getByLabel("Search endpoints").fill("get /v1/session");

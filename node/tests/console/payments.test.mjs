@@ -107,8 +107,9 @@ test("payments", async (t) => {
       api: stripe.url,
       secret_key: SECRET_KEY,
       webhook_secret: WEBHOOK_SECRET,
-    }))
+    })) {
       await dialog.locator(`[name=${name}]`).fill(value);
+    }
     await press(dialog, "Save");
     const account = office.locator("[data-account]");
     stripe.webhookUrl = await account.locator("code.secret").innerText();

@@ -32,10 +32,10 @@ async function makeUp(count) {
 
 let file;
 let stopServer;
-const origin = await httpServer({ after: (stop) => (stopServer = stop) }, ({ url }, answer) => {
+const origin = await httpServer({ after: (stop) => (stopServer = stop) }, ({ url }, response) => {
   const name = url.slice(1) || "index.html";
-  answer.setHeader("content-type", name.endsWith(".js") ? "text/javascript" : "text/html");
-  answer.end(name === "night.json" ? file : read(`node/interfaces/assets/place/${name}`));
+  response.setHeader("content-type", name.endsWith(".js") ? "text/javascript" : "text/html");
+  response.end(name === "night.json" ? file : read(`node/interfaces/assets/place/${name}`));
 });
 const address = `${origin}/`;
 

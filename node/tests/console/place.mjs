@@ -40,14 +40,14 @@ async function shop(apiKey, rpc, ...request) {
   const message = Buffer.from([0, 0, 0, 0, 0, ...request.flat(2)]);
   message.writeUInt32BE(message.length - 5, 1);
   const [head] = await once(stream.end(message), "response");
-  const answer = Buffer.concat(await stream.toArray());
+  const response = Buffer.concat(await stream.toArray());
   connection.close();
   assert.equal(head["grpc-message"], undefined);
-  return fields(answer.subarray(5));
+  return fields(response.subarray(5));
 }
 
-/** Runs a room of two lanes until some were let in. Returns its evidence before and after the draw, and what visitors were told. */
-async function night() {
+/** Runs a waiting room with two lanes. Returns its evidence before and after the draw, and the links of visitors. */
+async function runWaitingRoom() {
   const { node } = rig;
   const id = await node.theatre("Tosca", { open: false });
   const queue = `/v1/events/${id}/queue`;
@@ -61,7 +61,7 @@ async function night() {
     at_the_desk: 20,
     lanes,
   });
-  const come = (first, count, priority) =>
+  const join = (first, count, priority) =>
     shop(
       apiKey,
       "JoinMany",
@@ -71,8 +71,8 @@ async function night() {
       each(count, (at) => field(5, 1 + (at % 3))),
     );
   const evidence = async () => (await node.fetch("GET", `${queue}/evidence`)).text();
-  await come(0, 40, 1);
-  await come(40, EARLY - 40, 0);
+  await join(0, 40, 1);
+  await join(40, EARLY - 40, 0);
   const commitment = (await shop(apiKey, "Proof", field(1, id), field(2, key(0))))[6].toString("hex");
   const early = await evidence();
   await node.call("POST", `${queue}/removals`, { visitor: key(REMOVED).toString(), reason: 4 });
@@ -84,14 +84,14 @@ async function night() {
     "the beacon is taken",
     async () => (await node.fetch("PUT", `${queue}/beacon`, { beacon: randomBytes(32).toString("hex") })).ok,
   );
-  await come(EARLY, LATE, 0);
+  await join(EARLY, LATE, 0);
   const file = await until("some are let in", async () => {
     const file = await evidence();
     return file.match(/"released_as":\d/g)?.length >= 10 && file;
   });
-  const told = async (number) => {
+  const linkOf = async (number) => {
     const { 2: own = 0, 4: place } = fields((await shop(apiKey, "Status", field(1, id), field(2, key(number))))[1]);
-    // Only a visitor who waits is told a place.
+    // Only a visitor who is waiting gets a position.
     return {
       number: own,
       visitor: key(number).toString("hex"),
@@ -99,11 +99,11 @@ async function night() {
       place: place ?? JSON.parse(file).content.visitors[number].place,
     };
   };
-  return { early, file, told };
+  return { early, file, linkOf };
 }
 
 let room;
-export const theRoom = () => (room ??= night());
+export const sharedRoom = () => (room ??= runWaitingRoom());
 
 /** Opens a phone's tab, with the page and the evidence on a static host. Returns it, and how to open a link in it. */
 export async function phone(t, options = {}) {

@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { require } from "../support/chromium.mjs";
 import { each } from "../support/node.mjs";
 import { picture, rig } from "./browser.mjs";
-import { EARLY, phone, REMOVED, theRoom } from "./place.mjs";
+import { EARLY, phone, REMOVED, sharedRoom } from "./place.mjs";
 
 /** Returns changed evidence as a seller would sign it who has a key. */
 function forged(file, change) {
@@ -29,20 +29,20 @@ function programAccepts(file) {
 }
 
 test("the page proves the place that the shop was told, in each lane and for latecomers", async (t) => {
-  const [{ early, file, told }, { page, open }] = [await theRoom(), await phone(t)];
+  const [{ early, file, linkOf }, { page, open }] = [await sharedRoom(), await phone(t)];
   for (const [number, count, more] of [
     [0, 40, /one of 40 who/],
     [REMOVED, 40, /under rule 4/],
     [EARLY + 2, 665, /behind the 660/],
     [444, 665, /lane 2 of 2/],
   ]) {
-    const link = await told(number);
+    const link = await linkOf(number);
     const text = await open(link, file);
     assert.match(text, new RegExp(`^yes: [^]*Position ${link.place + 1} of ${count}\\n[^]*is signed by key`));
     assert.match(text, more);
     assert.ok(text.includes(JSON.parse(early).content.lobby_root));
   }
-  const { place, ...atJoining } = await told(444);
+  const { place, ...atJoining } = await linkOf(444);
   assert.match(await open(atJoining, file), new RegExp(`^yes: [^]*Position ${place + 1} of`));
   await picture(page, "place-proven");
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
@@ -54,8 +54,8 @@ test("the page proves the place that the shop was told, in each lane and for lat
 });
 
 test("each forgery is named, and the program agrees", async (t) => {
-  const [{ file, told }, { page, open }] = [await theRoom(), await phone(t)];
-  const link = await told(444);
+  const [{ file, linkOf }, { page, open }] = [await sharedRoom(), await phone(t)];
+  const link = await linkOf(444);
   const last = ({ visitors }) => visitors.at(-1);
   assert.match(
     await open(
@@ -89,8 +89,8 @@ test("each forgery is named, and the program agrees", async (t) => {
 });
 
 test("what proves nothing accuses nobody, and a saved file does as well", async (t) => {
-  const [{ early, file, told }, { page, open }] = [await theRoom(), await phone(t)];
-  const link = await told(3);
+  const [{ early, file, linkOf }, { page, open }] = [await sharedRoom(), await phone(t)];
+  const link = await linkOf(3);
   assert.match(await open(link, early), /^open: [^]*has not taken place yet/);
   assert.match(await open(link, file.slice(0, -9)), /^open: [^]*incomplete/);
   assert.match(

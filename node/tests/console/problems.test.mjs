@@ -44,6 +44,6 @@ test("a clock is confirmed with the browser's time, not with its own", async (t)
   await page.clock.setFixedTime("2020-01-01T00:00:00Z");
   await go(page, "#/");
   await press(page, "Check the time of node 1");
-  const [answer] = await Promise.all([page.waitForResponse("**/clock/confirm"), press(page, "Confirm the time")]);
-  assert.deepEqual([answer.request().postDataJSON(), answer.status()], [{ time: "2020-01-01T00:00:00.000Z" }, 409]);
+  const [response] = await Promise.all([page.waitForResponse("**/clock/confirm"), press(page, "Confirm the time")]);
+  assert.deepEqual([response.request().postDataJSON(), response.status()], [{ time: "2020-01-01T00:00:00.000Z" }, 409]);
 });

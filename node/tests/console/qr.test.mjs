@@ -54,8 +54,9 @@ function textsIn(frame) {
 test("every version is read at every level, and found in a frame", () => {
   for (let version = 1; version <= VERSION_MAX; version++) {
     const text = textOf(5 + Math.floor(0.9 * version ** 2));
-    for (const level of "LMQH")
+    for (const level of "LMQH") {
       assert.equal(roundTrip(text, `--symversion=${version}`, `--level=${level}`), text, `${version}-${level}`);
+    }
     assert.deepEqual(
       textsIn(film(encode(text, `--symversion=${version}`), { size: 340, turn: 37 * version, tilt: 15 })),
       [text],
@@ -82,8 +83,9 @@ test("numbers, capitals, mixed segments and character sets are read", () => {
       "AB-12 $%*+./:",
       "order 123456789012345 ROW-AAAAAAAAAAAB",
       "Größe 门票",
-    ])
+    ]) {
       assert.equal(roundTrip(text, version), text);
+    }
     assert.equal(roundTrip(Buffer.from("Größe", "latin1"), version), "Größe");
     assert.equal(roundTrip(Buffer.from("935fe4aa", "hex"), "--kanji", version), "点茗");
   }

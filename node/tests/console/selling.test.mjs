@@ -198,8 +198,9 @@ test("an organiser blocks seats, publishes texts, and copies the event with all 
         draft: false,
       })),
     );
-  for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"])
+  for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"]) {
     assert.deepEqual(...(await both(tail)), tail);
+  }
   await go(page, "#/events?q=诺尔");
   await page.getByText("2 events").waitFor();
 });

@@ -9,7 +9,7 @@ import { read } from "../support/node.mjs";
 import { scriptErrors } from "../support/script-errors.mjs";
 import { files, go, rig, tab } from "./browser.mjs";
 import { pair, scan } from "./door.mjs";
-import { phone, theRoom } from "./place.mjs";
+import { phone, sharedRoom } from "./place.mjs";
 
 /** Creates a series with a sale, a till, a hall and a waiting room. Returns the addresses of all pages. */
 async function populate(node) {
@@ -79,9 +79,9 @@ test("the door page admits a ticket without an error", async (t) => {
 });
 
 test("the visitor's page verifies a position without an error", async (t) => {
-  const { file, told } = await theRoom();
+  const { file, linkOf } = await sharedRoom();
   const { page, open } = await phone(t);
   const errors = await scriptErrors(page);
-  assert.match(await open(await told(0), file), /^yes: /);
+  assert.match(await open(await linkOf(0), file), /^yes: /);
   assert.deepEqual(errors, []);
 });

@@ -12,13 +12,14 @@ import { CLIENT, identityProvider } from "./identity-provider.mjs";
 const PASSWORD = "correct horse battery";
 
 const inside = (page) => page.waitForSelector("body.inside main:not([aria-busy]) h1");
-const session = (page) => page.evaluate(() => fetch("/v1/session").then((answer) => answer.json()));
+const session = (page) => page.evaluate(() => fetch("/v1/session").then((response) => response.json()));
 
 /** Decodes the plain text of an email. */
 function textOf(message) {
   const [, head, body] = /(Content-Type: text\/plain.*?)\r\n\r\n(.*?)(?:\r\n--|$)/is.exec(message);
-  if (/quoted-printable/i.test(head))
+  if (/quoted-printable/i.test(head)) {
     return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replaceAll("=", "%"));
+  }
   return /base64/i.test(head) ? Buffer.from(body, "base64").toString() : body;
 }
 

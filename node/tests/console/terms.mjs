@@ -24,8 +24,9 @@ export async function setTerms(page, { click = (target) => target.click(), bands
     await control(page, `${bands[0]}, ${type}`).waitFor();
   }
   for (const [row, band] of bands.entries()) {
-    for (const [column, type] of TYPES.entries())
+    for (const [column, type] of TYPES.entries()) {
       await control(page, `${band}, ${type}`).fill(String(PRICES[Math.min(row, 2)][column]));
+    }
   }
   await click(formTab(page, "Tax and fees"));
   await control(page, "Tax rate").fill("20");

@@ -26,12 +26,13 @@ test("a run of twelve performances goes from an empty server to its first sale i
       .first()
       .click();
   const type = async (fields, within = page) => {
-    for (const [label, text] of Object.entries(fields))
+    for (const [label, text] of Object.entries(fields)) {
       await within
         .getByLabel(new RegExp(`^${label}`))
         .and(page.locator("input:visible, textarea:visible"))
         .first()
         .fill(text);
+    }
   };
 
   await page.goto(node.link);
@@ -116,8 +117,9 @@ test("a run of twelve performances goes from an empty server to its first sale i
   t.diagnostic(`${clicks} clicks, including the hall and the buyer's`);
   assert.ok(clicks > 20 && clicks <= CLICKS_MAX, `${clicks} clicks`);
 
-  for (const to of ["manager@", "ada@", "clara@", "victor@"])
+  for (const to of ["manager@", "ada@", "clara@", "victor@"]) {
     await until(`an email to ${to}`, () => smtp.messages.some((message) => message.includes(to)));
+  }
   const {
     halls: [hall],
   } = await node.call("GET", "/v1/halls");

@@ -478,8 +478,9 @@ for (const [kind, { event, query = "", time, tickets, filter, choice, due, shown
       await pay(page);
       const old = await codes(page);
       await page.goto(`${page.url().split("?")[0]}/exchange?${tickets.map((_, at) => `ticket=${at + 1}`).join("&")}`);
-      if (filter)
+      if (filter) {
         await Promise.all([page.waitForEvent("load"), page.selectOption(`select[name=${filter[0]}]`, filter[1])]);
+      }
       await page.getByRole("radio", { name: choice }).first().check();
       await inspect(page, `exchange-${kind}`);
       await go(page);

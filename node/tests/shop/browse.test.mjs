@@ -222,8 +222,9 @@ check(
     const trial = await small({ top: "test_mode = true" });
     const draft = await small({ name: "Surprise", open: false, listing: { draft: true } });
     for (const id of [live, draft]) await cluster.ctl("events", "change", id, "--season", `Winter ${language}`);
-    for (const path of ["tickets", "places", "season", "waitlist", "resale"])
+    for (const path of ["tickets", "places", "season", "waitlist", "resale"]) {
       assert.equal((await fetch(url(`/e/${draft}/${path}`))).status, 404, path);
+    }
     assert.doesNotMatch(await read(url(`/e/${live}/season`)), /Surprise/);
     assert.doesNotMatch(
       (await fetch(url(`/embed/${draft}`))).headers.get("content-security-policy"),

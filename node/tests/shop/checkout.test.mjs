@@ -347,8 +347,9 @@ check(7, "impatience leaves one hold, one order and one charge", async ({ t, clu
   await pay(page);
   await tabs[1].click("#pay");
   await tabs[1].waitForURL(page.url());
-  for (const link of [basket, ...(await twice([...holds, ...payments]))])
+  for (const link of [basket, ...(await twice([...holds, ...payments]))]) {
     assert.equal((await page.request.get(link)).url(), page.url());
+  }
   await until("the seats are sold", () => seen.sold === 2);
   assert.deepEqual(seen, { freed: 0, held: 2, sold: 2 });
   assert.equal(await transactions(cluster, "charge"), charges + 1);

@@ -27,7 +27,10 @@ export class Cluster {
   /** An event file with the name and start of an existing event would update that one. */
   dates = 0;
 
-  /** `config` is added to each node's file, and `shop` to its `[shop]` section. Without `webhooks`, all of them are lost. */
+  /**
+   * `config` is added to each node's file, and `shop` to its `[shop]` section. Without `webhooks`, all of them are
+   * lost.
+   */
   static async start({ nodes = 1, config = "", shop = "limit_factor = 0", webhooks = true } = {}) {
     const cluster = new Cluster();
     const [{ http: provider }, ...addresses] = await nodeAddresses(1 + nodes);
@@ -143,7 +146,10 @@ export class Cluster {
     return (await known()).filter((id) => !before.includes(id)).sort((a, b) => a - b);
   }
 
-  /** Creates a published event, and returns its ID. `plan`, `prices` and `policy` are TOML texts or paths below `config/`. */
+  /**
+   * Creates a published event, and returns its ID. `plan`, `prices` and `policy` are TOML texts or paths below
+   * `config/`.
+   */
   async event({
     name = "Evening",
     plan = "config/plans/theatre.json",

@@ -46,25 +46,26 @@ async function newTab(t, language, options = {}) {
     reducedMotion: "reduce",
     ...options,
   });
-  const faults = [];
+  const errors = [];
   if (options.javaScriptEnabled === false) withoutScripts.add(context);
   if (SOURCES) await context.route("**/a/*/*", fromSources);
   context.setDefaultTimeout(PATIENCE_MS);
-  context.on("weberror", (error) => faults.push(error.error().stack));
+  context.on("weberror", (error) => errors.push(error.error().stack));
   context.on(
     "console",
-    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && faults.push(line.text()),
+    (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && errors.push(line.text()),
   );
   context.on(
     "request",
     (request) =>
-      /^(data:|blob:|http:\/\/127\.0\.0\.1:)/.test(request.url()) || faults.push(`requests ${request.url()}`),
+      /^(data:|blob:|http:\/\/127\.0\.0\.1:)/.test(request.url()) || errors.push(`requests ${request.url()}`),
   );
   t.after(async () => {
-    for (const page of t.passed ? [] : context.pages())
+    for (const page of t.passed ? [] : context.pages()) {
       t.diagnostic(`${page.url()}\n${await page.innerText("body", { timeout: 2000 }).catch(String)}`);
+    }
     await context.close();
-    assert.deepEqual(faults, []);
+    assert.deepEqual(errors, []);
   });
   return context.newPage();
 }
@@ -115,7 +116,10 @@ export function press(within, name) {
   return within.getByRole("button", options).or(within.getByRole("link", options)).first().click();
 }
 
-/** Fails if axe-core finds anything or the page scrolls sideways at 320 pixels. With PICTURES, it also saves screenshots. */
+/**
+ * Fails if axe-core finds anything or the page scrolls sideways at 320 pixels. With PICTURES, it also saves
+ * screenshots.
+ */
 export async function inspect(page, name) {
   await page.waitForLoadState();
   const size = page.viewportSize();

@@ -44,8 +44,9 @@ check(12, "a sign-in on another device lists all orders", async ({ language, clu
   await press(buyer, text("orders.exchange"));
   await buyer.waitForURL(/\/exchange/);
   for (const box of await buyer.locator("main input[name=ticket][type=checkbox]").all()) await box.check();
-  while (buyer.url().includes("/exchange"))
+  while (buyer.url().includes("/exchange")) {
     await Promise.all([buyer.waitForEvent("load"), buyer.locator("main form .button.primary").last().click()]);
+  }
 
   const [page, stranger] = [await tab(), await tab()];
   for (const one of [page, stranger]) await one.goto(url("/orders"));

@@ -192,8 +192,9 @@ check(15, "pages and checkouts continue while browsing is shed", async ({ t, clu
 
     await expired;
     assert.equal((await fetch(url(""))).status, 200);
-    for (const origin of [cluster.shop, fresh.url])
+    for (const origin of [cluster.shop, fresh.url]) {
       assert.match(await (await fetch(url(`/e/${id}`, origin))).text(), /<h1>Rush<.*id="buy"/s);
+    }
   } finally {
     await cluster.ctl("shed", "--off");
   }

@@ -1,4 +1,5 @@
-// The frame around every page: the organiser's brand and legal texts, error pages, bad input, and forms from other sites.
+// The frame around every page: the organiser's brand and legal texts, error pages, bad input, and forms from other
+// sites.
 
 import assert from "node:assert/strict";
 
@@ -97,7 +98,7 @@ check(
   "frame",
   "bad input in any field stays text and causes no server error",
   async ({ cluster, url, tab }) => {
-    const [id, page, faults] = [await cluster.event(), await tab(), []];
+    const [id, page, errors] = [await cluster.event(), await tab(), []];
     const order = (await buy(page, url(`/e/${id}/tickets`))).split("?")[0];
     await hold(page, url(`/e/${id}/tickets`));
     const addresses = [
@@ -126,9 +127,9 @@ check(
       });
       // The replacement character stands for a missing translation.
       const isBroken = /<img src=x|\ufffd/.test(await response.text()) || response.headers.has("x-typed");
-      if (isBroken || response.status >= 500) faults.push(`${response.status} ${action} ${name}=${value.slice(0, 40)}`);
+      if (isBroken || response.status >= 500) errors.push(`${response.status} ${action} ${name}=${value.slice(0, 40)}`);
     }
-    assert.deepEqual(faults, []);
+    assert.deepEqual(errors, []);
   },
   { languages: ["en"] },
 );

@@ -36,7 +36,10 @@ export const addressSettings = ({ peer, partner, http }) =>
 export const temporaryDirectory = () => mkdtempSync(join(tmpdir(), "onsale-test-"));
 
 export class Node extends Program {
-  /** Starts a single node. `node` and `shop` are more lines for those tables of the configuration, and `config` is more tables. */
+  /**
+   * Starts a single node. `node` and `shop` are more lines for those tables of the configuration, and `config` is more
+   * tables.
+   */
   static async start({ node = "", shop = "", config = "" } = {}) {
     const [addresses] = await nodeAddresses();
     const lines = ["[node]", addressSettings(addresses), node, "[shop]", `address = "${addresses.shop}"`, shop, config];
@@ -75,9 +78,9 @@ export class Node extends Program {
 
   /** Calls as the first operator, and expects success. */
   async call(method, path, body) {
-    const answer = await this.fetch(method, path, body);
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`${method} ${path}: ${text}`);
+    const response = await this.fetch(method, path, body);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${path}: ${text}`);
     return text && JSON.parse(text);
   }
 

@@ -22,8 +22,9 @@ export async function smtpServer(test) {
         if (message) messages.push(message.join("\r\n"));
         message = line === "DATA" ? [] : null;
         if (line.startsWith("EHLO")) return reply("250-mock\r\n250 AUTH PLAIN");
-        if (line.startsWith("AUTH"))
+        if (line.startsWith("AUTH")) {
           return reply(atob(line.split(" ")[2]).endsWith(`\0${PASSWORD}`) ? "235 ok" : "535 wrong password");
+        }
         reply(message ? "354 go on" : "250 ok");
       });
   }).listen(0, "127.0.0.1");

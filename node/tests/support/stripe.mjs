@@ -1,4 +1,5 @@
-// A mock Stripe account on loopback, with a payment page and signed webhooks. `node/tests/providers` tests the protocol.
+// A mock Stripe account on loopback, with a payment page and signed webhooks. `node/tests/providers` tests the
+// protocol.
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";

@@ -2,9 +2,13 @@
 
 /** @typedef {import("./painter.js").Painter} Painter */
 
-/** Returns the action of each key, for buttons that do the same.
- * @param {Painter} painter @param {(seat: number) => void} pick @param {(seat: number) => void} moved
- * @param {() => Promise<void>} [loadLabels] Needed if the hall has no rows yet. */
+/**
+ * Returns the action of each key, for buttons that do the same.
+ * @param {Painter} painter
+ * @param {(seat: number) => void} pick
+ * @param {(seat: number) => void} moved
+ * @param {() => Promise<void>} [loadLabels] Needed if the hall has no rows yet.
+ */
 export function followKeys(painter, pick, moved, loadLabels) {
   /** @type {Record<string, () => void>} */
   const keys = {
@@ -27,7 +31,11 @@ export function followKeys(painter, pick, moved, loadLabels) {
   return keys;
 }
 
-/** Moves the cursor to the next seat, row or section. @param {Painter} painter @param {string} key */
+/**
+ * Moves the cursor to the next seat, row or section.
+ * @param {Painter} painter
+ * @param {string} key
+ */
 function walk(painter, key) {
   const {
     canvas,
@@ -35,21 +43,22 @@ function walk(painter, key) {
     hall: { rows },
     cursor: seat,
   } = painter;
-  const way = ["ArrowLeft", "ArrowUp", "PageUp"].includes(key) ? -1 : 1;
+  const direction = ["ArrowLeft", "ArrowUp", "PageUp"].includes(key) ? -1 : 1;
   const at = rows.findLastIndex(({ first }) => first <= seat);
   let next = 0;
   if (at >= 0 && key.startsWith("Page")) {
     const { section } = hall.locate(seat);
     next =
-      way > 0
+      direction > 0
         ? (hall.first.find((first) => first > seat && first < hall.size) ?? seat)
         : (hall.first.findLast((first) => first < hall.first[section]) ?? 0);
   } else if (at >= 0 && (key === "ArrowUp" || key === "ArrowDown")) {
-    const row = rows[at + way] ?? rows[at];
+    const row = rows[at + direction] ?? rows[at];
     next = hall.nearest(hall.x[seat], hall.y[seat], row.first, row.first + row.seats.length, Infinity);
   } else if (at >= 0) {
-    const [first, last] = [rows[at].first, rows[at].first + rows[at].seats.length - 1];
-    next = Math.max(first, Math.min(last, seat + (hall.x[last] < hall.x[first] ? -way : way)));
+    const first = rows[at].first;
+    const last = rows[at].first + rows[at].seats.length - 1;
+    next = Math.max(first, Math.min(last, seat + (hall.x[last] < hall.x[first] ? -direction : direction)));
   }
   if (next >= hall.size) return;
   painter.cursor = next;
@@ -58,8 +67,12 @@ function walk(painter, key) {
   painter.move(isSeen ? 0 : canvas.width / 2 - x, isSeen ? 0 : canvas.height / 2 - y);
 }
 
-/** One pointer drags or picks, two pinch, the wheel zooms.
- * @param {Painter} painter @param {(seat: number, point: number[]) => void} pick @param {(seat: number) => void} hover */
+/**
+ * One pointer drags or picks, two pinch, the wheel zooms.
+ * @param {Painter} painter
+ * @param {(seat: number, point: number[]) => void} pick
+ * @param {(seat: number) => void} hover
+ */
 export function followPointers(painter, pick, hover) {
   const { canvas, hall } = painter;
   /** @type {Map<number, number[]>} */
@@ -76,7 +89,8 @@ export function followPointers(painter, pick, hover) {
     down.set(event.pointerId, place(event));
   };
   canvas.onpointermove = (event) => {
-    const [before, [x, y]] = [down.get(event.pointerId), place(event)];
+    const before = down.get(event.pointerId);
+    const [x, y] = place(event);
     if (!before) return hover(seatAt([x, y]));
     const other = [...down].find(([id]) => id !== event.pointerId)?.[1];
     down.set(event.pointerId, [x, y]);

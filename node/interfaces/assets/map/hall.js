@@ -1,4 +1,4 @@
-// An event's seats in flat arrays: where each is, and its state by snapshot and changes. Draws nothing.
+// An event's seats in flat arrays: their positions, and their states as snapshots and changes report them.
 
 export const STATES = ["free", "held", "sold", "blocked"];
 export const [FREE, HELD, SOLD, BLOCKED] = [0, 1, 2, 3];
@@ -43,10 +43,13 @@ export class Hall {
       if (label) this.#cover(x, y);
       for (let at = 0; at < outline.length; at += 2) this.#cover(outline[at], outline[at + 1]);
     }
-    this.box = this.box.map((edge, at) => edge + this.pitch * (at < 2 ? -1.5 : 1.5));
+    this.box = this.box.map((edge, index) => edge + this.pitch * (index < 2 ? -1.5 : 1.5));
   }
 
-  /** @param {number} x @param {number} y */
+  /**
+   * @param {number} x
+   * @param {number} y
+   */
   #cover(x, y) {
     const box = this.box;
     box[0] = Math.min(box[0], x);
@@ -73,21 +76,23 @@ export class Hall {
     const bare = areas.filter(({ outline }) => outline.length < 6);
     const [left, , right, bottom] = this.box;
     const whole = right - left || 100;
-    bare.forEach((area, at) => {
-      const [x, width, y, height] = [
-        left + ((at + 0.03) * whole) / bare.length,
-        (0.94 * whole) / bare.length,
-        bottom + whole * 0.06,
-        whole * 0.1,
-      ];
+    bare.forEach((area, index) => {
+      const x = left + ((index + 0.03) * whole) / bare.length;
+      const width = (0.94 * whole) / bare.length;
+      const y = bottom + whole * 0.06;
+      const height = whole * 0.1;
       area.outline = [x, y, x + width, y, x + width, y + height, x, y + height];
     });
-    for (const { outline } of areas)
+    for (const { outline } of areas) {
       for (let at = 0; at < outline.length; at += 2) this.#cover(outline[at], outline[at + 1]);
+    }
     return areas;
   }
 
-  /** Adds the labels of rows and seats. @param {{rows?: Seating.Row[]}[]} sections */
+  /**
+   * Adds the labels of rows and seats.
+   * @param {{rows?: Seating.Row[]}[]} sections
+   */
   label(sections) {
     let next = 0;
     this.rows = sections.flatMap(({ rows = [] }, section) =>
@@ -98,24 +103,38 @@ export class Hall {
     this.seats = this.rows.flatMap(({ seats }) => seats);
   }
 
-  /** Returns the labels of a seat, if they are known. @param {number} seat */
+  /**
+   * Returns the labels of a seat, if they are known.
+   * @param {number} seat
+   */
   nameOf(seat) {
     const row = this.rows.findLast(({ first }) => first <= seat);
     return row && { section: this.sections[row.section].name, row: row.label, seat: this.seats[seat].number };
   }
 
-  /** Returns a seat's section, and its number there. @param {number} seat */
+  /**
+   * Returns a seat's section, and its number there.
+   * @param {number} seat
+   */
   locate(seat) {
-    const section = this.first.findLastIndex((first, at) => first <= seat && !this.standing[at]);
+    const section = this.first.findLastIndex((first, index) => first <= seat && !this.standing[index]);
     return { section, seat: seat - this.first[section] };
   }
 
-  /** Returns the seat nearest to a point, within a seat's distance; -1 if there is none. @param {number} x @param {number} y */
+  /**
+   * Returns the seat nearest to a point, within a seat's distance; -1 if there is none.
+   * @param {number} x
+   * @param {number} y
+   */
   nearest(x, y, from = 0, to = this.size, within = this.pitch) {
-    let [best, least] = [-1, within ** 2];
+    let best = -1;
+    let least = within ** 2;
     for (let seat = from; seat < to; seat++) {
       const distance = (this.x[seat] - x) ** 2 + (this.y[seat] - y) ** 2;
-      if (distance < least) [best, least] = [seat, distance];
+      if (distance < least) {
+        best = seat;
+        least = distance;
+      }
     }
     return best;
   }
@@ -133,19 +152,25 @@ export class Hall {
         continue;
       }
       [one.held, one.sold, one.blocked].map(atob).forEach((bytes, plane) => {
-        const [first, end] = [this.first[one.section], Math.min(one.seat_count, bytes.length * 8)];
-        for (let seat = 0; seat < end; seat++)
+        const first = this.first[one.section];
+        const end = Math.min(one.seat_count, bytes.length * 8);
+        for (let seat = 0; seat < end; seat++) {
           if (bytes.charCodeAt(seat >> 3) & (1 << (seat & 7))) this.state[first + seat] = plane + 1;
+        }
       });
     }
     for (const state of this.state) this.counts[state]++;
   }
 
-  /** @param {Seating.Change[]} changes
-   * @param {(seat: number) => void} changed */
+  /**
+   * @param {Seating.Change[]} changes
+   * @param {(seat: number) => void} changed
+   */
   apply(changes, changed) {
     for (const change of changes) {
-      const [from, to, area] = [STATES.indexOf(change.from), STATES.indexOf(change.to), this.standing[change.section]];
+      const from = STATES.indexOf(change.from);
+      const to = STATES.indexOf(change.to);
+      const area = this.standing[change.section];
       for (const counts of area ? [area, this.counts] : [this.counts]) {
         counts[from] -= change.count;
         counts[to] += change.count;
@@ -170,7 +195,10 @@ export class Hall {
     }
   }
 
-  /** Returns the counts by state of one section. @param {number} section */
+  /**
+   * Returns the counts by state of one section.
+   * @param {number} section
+   */
   countsOf(section) {
     const counts = [0, 0, 0, 0];
     for (const state of this.state.subarray(this.first[section], this.first[section + 1])) counts[state]++;

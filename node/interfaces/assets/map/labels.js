@@ -8,22 +8,37 @@ export const CLOSE_UP = 16;
 /** @param {number} size */
 const font = (size) => `600 ${size}px system-ui, sans-serif`;
 
-/** Writes centred text. @param {CanvasRenderingContext2D} pen @param {string} text @param {number} x @param {number} y
- * @param {number} size @param {string} colour @param {number} [widthMax] */
+/**
+ * Writes centred text.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {string} text
+ * @param {number} x
+ * @param {number} y
+ * @param {number} size
+ * @param {string} colour
+ * @param {number} [widthMax]
+ */
 export function write(pen, text, x, y, size, colour, widthMax) {
   Object.assign(pen, { font: font(size), textAlign: "center", textBaseline: "middle", fillStyle: colour });
   pen.fillText(text, x, y + size * 0.05, widthMax);
 }
 
-/** Returns black or white, whichever has more contrast with a colour. @param {string} colour As #rrggbb. */
+/**
+ * Returns black or white, whichever has more contrast with a colour.
+ * @param {string} colour As #rrggbb.
+ */
 export function inkOn(colour) {
   const [red, green, blue] = [1, 3, 5].map((at) => (parseInt(colour.slice(at, at + 2), 16) / 255) ** 2.2);
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue > 0.18 ? "#000" : "#fff";
 }
 
-/** Returns the lowest and the highest value. @param {Iterable<number>} values */
+/**
+ * Returns the lowest and the highest value.
+ * @param {Iterable<number>} values
+ */
 export function span(values) {
-  let [low, high] = [Infinity, -Infinity];
+  let low = Infinity;
+  let high = -Infinity;
   for (const value of values) {
     low = Math.min(low, value);
     high = Math.max(high, value);
@@ -48,11 +63,12 @@ export class Labels {
         const next = Math.min(end - 1, seat + 1);
         const angle = Math.atan((hall.y[next] - hall.y[seat]) / (hall.x[next] - hall.x[seat])) || 0;
         // The section's extent along its rows and across them.
-        const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+        const cos = Math.cos(angle);
+        const sin = Math.sin(angle);
         const [along, across] = [
           [cos, sin],
           [-sin, cos],
-        ].map(([a, b]) => span(hall.x.slice(first, end).map((x, at) => x * a + hall.y[first + at] * b)));
+        ].map(([a, b]) => span(hall.x.slice(first, end).map((x, index) => x * a + hall.y[first + index] * b)));
         const [length, depth] = [along, across].map(([low, high]) => high - low + hall.pitch);
         const [x, y] = isAbove ? [(left + right) / 2, top] : [hall.x[seat], hall.y[seat]];
         const code = /(?:^|\s)(\w?\d{1,3}|\w)$/.exec(hall.sections[section].name)?.[1];
@@ -69,7 +85,7 @@ export class Labels {
     if (spacing >= (this.isAbove ? 8 : CLOSE_UP)) this.#rows();
     for (const shape of hall.shapes) {
       const size = shape === hall.stage ? Math.max(13, Math.min(28, spacing * 1.6)) : Math.min(16, spacing * 1.2);
-      if (size >= 7)
+      if (size >= 7) {
         write(
           pen,
           shape.label,
@@ -78,6 +94,7 @@ export class Labels {
           size * devicePixelRatio,
           theme.text,
         );
+      }
     }
     Object.assign(pen, { globalAlpha: 0.3, strokeStyle: theme.quiet, lineWidth: devicePixelRatio, lineJoin: "round" });
     for (const shape of [...hall.shapes].reverse()) {
@@ -100,8 +117,12 @@ export class Labels {
     for (const { label, first, seats } of hall.rows) {
       const last = first + seats.length - 1;
       // A table has its own label.
-      if (seats.length > 3 && Math.hypot(hall.x[last] - hall.x[first], hall.y[last] - hall.y[first]) < hall.pitch * 2.6)
+      if (
+        seats.length > 3 &&
+        Math.hypot(hall.x[last] - hall.x[first], hall.y[last] - hall.y[first]) < hall.pitch * 2.6
+      ) {
         continue;
+      }
       const ends = [
         [first, Math.min(last, first + 1)],
         [last, last - 1],
@@ -115,8 +136,10 @@ export class Labels {
     }
   }
 
-  /** Paints the name and note of each section that has room for them, or else its number.
-   * @param {(seat: number) => string} colourOf */
+  /**
+   * Paints the name and note of each section that has room for them, or else its number.
+   * @param {(seat: number) => string} colourOf
+   */
   paintSections(colourOf) {
     const { pen, hall, view, theme, canvas, spacing, blocksBelow, noteOf } = this.painter;
     if (!this.isAbove && spacing >= CLOSE_UP) return;
@@ -125,7 +148,8 @@ export class Labels {
     /** @type {number[][]} */
     const placed = [];
     for (const anchor of this.anchors) {
-      let [x, y] = [anchor.x * view.scale + view.x, anchor.y * view.scale + view.y];
+      let x = anchor.x * view.scale + view.x;
+      let y = anchor.y * view.scale + view.y;
       if (x < 0 || y < 0 || x > canvas.width || y > canvas.height) continue;
       if (!this.isAbove && anchor.code && anchor.length * view.scale < size * 8) {
         // A plate hides seats, so it must be much smaller than its section.
@@ -175,17 +199,32 @@ export class Labels {
         placed.some(
           ([px, py, w, h]) => Math.abs(px - x) < (w + width) / 2 + gap && Math.abs(py - y) < (h + height) / 2 + gap,
         )
-      )
+      ) {
         continue;
+      }
       placed.push([x, y, width, height]);
       this.#plate(x, y, width, height);
-      lines.forEach((line, at) =>
-        write(pen, line, x, y + (at - (lines.length - 1) / 2) * size * 1.2, size, at ? theme.quiet : theme.text, width),
+      lines.forEach((line, index) =>
+        write(
+          pen,
+          line,
+          x,
+          y + (index - (lines.length - 1) / 2) * size * 1.2,
+          size,
+          index ? theme.quiet : theme.text,
+          width,
+        ),
       );
     }
   }
 
-  /** Clears the place for a label. @param {number} x @param {number} y @param {number} width @param {number} height */
+  /**
+   * Clears the place for a label.
+   * @param {number} x
+   * @param {number} y
+   * @param {number} width
+   * @param {number} height
+   */
   #plate(x, y, width, height) {
     const { pen, theme } = this.painter;
     pen.fillStyle = theme.panel;

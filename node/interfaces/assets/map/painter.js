@@ -1,4 +1,4 @@
-// Paints a hall on a canvas. Only seats that changed are painted again, so a stadium in a rush costs a frame little.
+// Paints a hall on a canvas. Only seats that changed are painted again, so a busy stadium stays fast.
 
 import { BLOCKED, FREE, HELD, SOLD, STATES } from "./hall.js";
 import { Labels, inkOn, write } from "./labels.js";
@@ -12,8 +12,12 @@ const WHEELCHAIR = new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3
 const TICK = new Path2D("M-5 0l3.5 4 6.5-8");
 
 export class Painter {
-  /** @param {HTMLCanvasElement} canvas @param {import("./hall.js").Hall} hall @param {AbortSignal} signal
-   * @param {(section: number) => string} noteOf The text beside a section's name, such as its price. */
+  /**
+   * @param {HTMLCanvasElement} canvas
+   * @param {import("./hall.js").Hall} hall
+   * @param {AbortSignal} signal
+   * @param {(section: number) => string} noteOf The text beside a section's name, such as its price.
+   */
   constructor(canvas, hall, signal, noteOf) {
     this.noteOf = noteOf;
     this.canvas = canvas;
@@ -32,7 +36,7 @@ export class Painter {
     this.onpaint = () => {};
     /** @type {Set<number>} */
     this.changed = new Set();
-    this.isWholeDue = true;
+    this.needsFullPaint = true;
     this.frame = 0;
     /** @type {Record<string, string>} */
     this.theme = {};
@@ -45,9 +49,12 @@ export class Painter {
     addEventListener("theme", () => this.repaint(), { signal });
   }
 
-  /** Paints one seat, or everything, in the next frame. @param {number} [seat] */
+  /**
+   * Paints one seat, or everything, in the next frame.
+   * @param {number} [seat]
+   */
   repaint(seat) {
-    if (seat === undefined) this.isWholeDue = true;
+    if (seat === undefined) this.needsFullPaint = true;
     else if (seat >= 0) this.changed.add(seat);
     this.frame ||= requestAnimationFrame(() => this.#paint());
   }
@@ -70,7 +77,8 @@ export class Painter {
   }
 
   fit() {
-    const [[left, top, right, bottom], { width, height }] = [this.hall.box, this.canvas];
+    const [left, top, right, bottom] = this.hall.box;
+    const { width, height } = this.canvas;
     const scale = Math.min(
       (width * 0.97) / (right - left),
       Math.max(1, height - (this.hall.stage ? 12 : 40) * devicePixelRatio) / (bottom - top),
@@ -90,7 +98,11 @@ export class Painter {
     this.move(0, 0);
   }
 
-  /** Moves the hall, but never beyond the centre of the canvas. @param {number} right @param {number} down */
+  /**
+   * Moves the hall, but never beyond the centre of the canvas.
+   * @param {number} right
+   * @param {number} down
+   */
   move(right, down) {
     const {
       view,
@@ -111,33 +123,44 @@ export class Painter {
     return (this.hall.pitch * this.view.scale) / devicePixelRatio;
   }
 
-  /** Moves a seat to the centre, and zooms in until seats are `spacing` apart. @param {number} seat */
+  /**
+   * Moves a seat to the centre, and zooms in until seats are `spacing` apart.
+   * @param {number} seat
+   */
   show(seat, spacing = 0) {
     this.zoom(Math.max(1, spacing / this.spacing));
     const [x, y] = this.at(seat);
     this.move(this.canvas.width / 2 - x, this.canvas.height / 2 - y);
   }
 
-  /** Returns an outline as a path on the canvas. @param {number[]} outline */
+  /**
+   * Returns an outline as a path on the canvas.
+   * @param {number[]} outline
+   */
   path(outline) {
-    const [path, { scale, x, y }] = [new Path2D(), this.view];
+    const path = new Path2D();
+    const { scale, x, y } = this.view;
     for (let at = 0; at < outline.length; at += 2) path.lineTo(outline[at] * scale + x, outline[at + 1] * scale + y);
     path.closePath();
     return path;
   }
 
-  /** Returns a seat's place on the canvas. @param {number} seat */
+  /**
+   * Returns a seat's place on the canvas.
+   * @param {number} seat
+   */
   at(seat) {
     return [this.hall.x[seat] * this.view.scale + this.view.x, this.hall.y[seat] * this.view.scale + this.view.y];
   }
 
   #paint() {
     const { hall, pen, canvas } = this;
-    const isWhole = this.isWholeDue || this.changed.size > 5000;
+    const isWhole = this.needsFullPaint || this.changed.size > 5000;
     if (isWhole) {
       const style = getComputedStyle(canvas);
-      for (const name of [...STATES, "panel", "text", "accent", "quiet"])
+      for (const name of [...STATES, "panel", "text", "accent", "quiet"]) {
         this.theme[name] = style.getPropertyValue(`--${name}`) || "#000";
+      }
     }
     const colouring = this.colouring ?? {
       colours: STATES.map((state) => this.theme[state]),
@@ -156,10 +179,12 @@ export class Painter {
     if (isWhole) this.labels.paintBackground();
     hall.areas.forEach((area) => this.#area(area));
     this.labels.paintSections((seat) => colouring.colours[colouring.of(seat)]);
-    for (const seat of this.chosen)
+    for (const seat of this.chosen) {
       this.#mark(seat, this.blocksBelow ? Math.max(size, 8 * devicePixelRatio) : size, this.theme.text, true);
+    }
     if (this.cursor >= 0) this.#mark(this.cursor, size * 1.3, this.theme.accent, false);
-    [this.isWholeDue, this.frame] = [false, 0];
+    this.needsFullPaint = false;
+    this.frame = 0;
     this.changed.clear();
     // While the whole hall is visible, a finger scrolls the page.
     canvas.style.touchAction = this.isZoomed ? "none" : "pan-y";
@@ -170,18 +195,21 @@ export class Painter {
     return this.blocksBelow ? 0 : SHAPED_FROM;
   }
 
-  /** Paints adjacent seats of one colour as a thick line. Later colours cover earlier ones.
-   * @param {number} pitch @param {Seating.Colouring} colouring */
+  /**
+   * Paints adjacent seats of one colour as a thick line. Later colours cover earlier ones.
+   * @param {number} pitch
+   * @param {Seating.Colouring} colouring
+   */
   #blocks(pitch, { colours, of }) {
     const { hall, pen, canvas } = this;
     const paths = colours.map(() => new Path2D());
     for (const { first, seats } of hall.rows) {
       let isStart = true;
-      seats.forEach(({ aisle_after }, at) => {
-        const colour = of(first + at);
-        const isEnd = aisle_after || at === seats.length - 1 || of(first + at + 1) !== colour;
-        if (!isStart && !isEnd && at % 4) return;
-        const [x, y] = this.at(first + at);
+      seats.forEach(({ aisle_after }, index) => {
+        const colour = of(first + index);
+        const isEnd = aisle_after || index === seats.length - 1 || of(first + index + 1) !== colour;
+        if (!isStart && !isEnd && index % 4) return;
+        const [x, y] = this.at(first + index);
         if (isStart) paths[colour].moveTo(x, y);
         if (!isStart || isEnd) paths[colour].lineTo(x + 0.01, y);
         isStart = isEnd;
@@ -189,13 +217,16 @@ export class Painter {
     }
     pen.clearRect(0, 0, canvas.width, canvas.height);
     Object.assign(pen, { lineWidth: pitch * 1.9, lineCap: "square", lineJoin: "bevel" });
-    paths.forEach((path, at) => {
-      pen.strokeStyle = colours[at];
+    paths.forEach((path, index) => {
+      pen.strokeStyle = colours[index];
       pen.stroke(path);
     });
   }
 
-  /** @param {number} size @param {Seating.Colouring} colouring */
+  /**
+   * @param {number} size
+   * @param {Seating.Colouring} colouring
+   */
   #dots(size, { colours, of }) {
     const {
       hall,
@@ -216,14 +247,20 @@ export class Painter {
       const y = hall.y[seat] * view.scale + view.y - size / 2 + NUDGE;
       if (x < 0 || y < 0 || x + size > width || y + size > height) continue;
       const colour = packed[of(seat)];
-      for (let row = y | 0; row + 1 <= y + size; row++)
+      for (let row = y | 0; row + 1 <= y + size; row++) {
         for (let column = x | 0; column + 1 <= x + size; column++) pixels[row * width + column] = colour;
+      }
     }
     pen.putImageData(picture, 0, 0);
   }
 
-  /** The shape says the state, too: a disc, a ring, a square, a dash.
-   * @param {number} seat @param {number} size @param {Seating.Colouring} colouring @param {boolean} isOver Another shape is there. */
+  /**
+   * The shape also shows the state: a disc, a ring, a square, a dash.
+   * @param {number} seat
+   * @param {number} size
+   * @param {Seating.Colouring} colouring
+   * @param {boolean} isOver Another shape is there.
+   */
   #seat(seat, size, { colours, of }, isOver) {
     const { pen, hall, view } = this;
     const x = hall.x[seat] * view.scale + view.x;
@@ -236,7 +273,10 @@ export class Painter {
       pen.fillStyle = colours[of(seat)];
       return pen.fillRect(left, top, right - left, bottom - top);
     }
-    /** @param {string} colour @param {number} radius */
+    /**
+     * @param {string} colour
+     * @param {number} radius
+     */
     const disc = (colour, radius) => {
       pen.fillStyle = colour;
       pen.beginPath();
@@ -258,7 +298,13 @@ export class Painter {
     else if (size >= 15 * devicePixelRatio) write(pen, details.number, x, y, size * 0.46, ink, size * 0.8);
   }
 
-  /** @param {Path2D} path @param {number} x @param {number} y @param {number} size @param {string} colour */
+  /**
+   * @param {Path2D} path
+   * @param {number} x
+   * @param {number} y
+   * @param {number} size
+   * @param {string} colour
+   */
   #sign(path, x, y, size, colour) {
     const { pen } = this;
     pen.save();
@@ -268,9 +314,15 @@ export class Painter {
     pen.restore();
   }
 
-  /** @param {number} seat @param {number} size @param {string} colour @param {boolean} isFilled */
+  /**
+   * @param {number} seat
+   * @param {number} size
+   * @param {string} colour
+   * @param {boolean} isFilled
+   */
   #mark(seat, size, colour, isFilled) {
-    const [pen, [x, y]] = [this.pen, this.at(seat)];
+    const pen = this.pen;
+    const [x, y] = this.at(seat);
     pen.beginPath();
     pen.arc(x, y, Math.max(isFilled ? 2 : 6, size * 0.6), 0, 7);
     pen.fillStyle = pen.strokeStyle = colour;
@@ -280,16 +332,23 @@ export class Painter {
     if (isFilled && size >= SHAPED_FROM) this.#sign(TICK, x, y, size * 1.2, this.theme.panel);
   }
 
-  /** A standing area is a bar along its longer side. @param {{section: number, outline: number[]}} area */
+  /**
+   * A standing area is a bar along its longer side.
+   * @param {{section: number, outline: number[]}} area
+   */
   #area({ section, outline }) {
     const { pen, view, theme, colouring } = this;
-    const [{ name, capacity }, counts] = [this.hall.sections[section], this.hall.countsOf(section)];
+    const { name, capacity } = this.hall.sections[section];
+    const counts = this.hall.countsOf(section);
     const [xs, ys] = [view.x, view.y].map((shift, axis) =>
-      outline.filter((_, at) => at % 2 === axis).map((value) => value * view.scale + shift),
+      outline.filter((_, index) => index % 2 === axis).map((value) => value * view.scale + shift),
     );
-    const [left, top] = [Math.min(...xs), Math.min(...ys)];
-    const [width, height] = [Math.max(...xs) - left, Math.max(...ys) - top];
-    const [long, short] = [Math.max(width, height), Math.min(width, height)];
+    const left = Math.min(...xs);
+    const top = Math.min(...ys);
+    const width = Math.max(...xs) - left;
+    const height = Math.max(...ys) - top;
+    const long = Math.max(width, height);
+    const short = Math.min(width, height);
     pen.save();
     pen.clip(this.path(outline));
     pen.translate(left + width / 2, top + height / 2);

@@ -1,9 +1,11 @@
-// The draw of a lobby, recomputed: the same rules as `actors/domain/src/waiting_room/shuffle.rs`, `permutation.rs` and `merkle.rs`.
+// The draw of a lobby, recomputed: the same rules as `actors/domain/src/waiting_room/shuffle.rs`, `permutation.rs` and
+// `merkle.rs`.
 
 import { sha256, sipHash } from "./hashes.js";
 
 const ROUNDS = 10;
-const [LEAF, NODE] = [Uint8Array.of(0), Uint8Array.of(1)];
+const LEAF = Uint8Array.of(0);
+const NODE = Uint8Array.of(1);
 const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 const littleEndian = (/** @type {number} */ number) => [0, 8, 16, 24].map((shift) => (number >>> shift) & 0xff);
 
@@ -21,18 +23,27 @@ export const commitmentOf = (/** @type {string} */ seed) => hex(sha256(utf8("ons
 
 /** The list of a lobby as one hash: the Merkle tree of RFC 6962. */
 export class List {
-  /** The roots of the complete subtrees, the smallest first. @type {(Uint8Array | undefined)[]} */
+  /**
+   * The roots of the complete subtrees, the smallest first.
+   * @type {(Uint8Array | undefined)[]}
+   */
   #peaks = [];
   #line = new Uint8Array(22);
   #numbers = new DataView(this.#line.buffer);
   #visitor = this.#line.subarray(4, 20);
 
-  /** @param {number} number @param {string} visitor @param {number} lane @param {number} party */
+  /**
+   * @param {number} number
+   * @param {string} visitor
+   * @param {number} lane
+   * @param {number} party
+   */
   add(number, visitor, lane, party) {
     this.#numbers.setUint32(0, number);
     unhex(visitor, this.#visitor);
     this.#numbers.setUint16(20, (lane << 8) | party);
-    let [hash, level] = [sha256(LEAF, this.#line), 0];
+    let hash = sha256(LEAF, this.#line);
+    let level = 0;
     for (let left; (left = this.#peaks[level]); level++) {
       hash = sha256(NODE, left, hash);
       this.#peaks[level] = undefined;
@@ -47,8 +58,12 @@ export class List {
 }
 
 /**
- * Returns the shuffle of one lane: the place of the visitor who came with this rank. Who came after the lobby keeps it.
- * @param {string} seed @param {string | null} beacon @param {number} lane @param {number} length of the lane's lobby
+ * Returns the shuffle of one lane: a function from arrival rank to queue position. Visitors who arrived after the lobby
+ * closed keep their rank.
+ * @param {string} seed
+ * @param {string | null} beacon
+ * @param {number} lane
+ * @param {number} length of the lane's lobby
  */
 export function shuffle(seed, beacon, lane, length) {
   const mixed = beacon ? sha256(utf8("onsale lobby beacon"), unhex(seed), unhex(beacon)) : unhex(seed);

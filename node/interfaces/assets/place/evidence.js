@@ -4,10 +4,13 @@ import { List, commitmentOf, hex, shuffle, unhex } from "./draw.js";
 import { sha256 } from "./hashes.js";
 
 /**
- * @typedef {{ visitor: string, lane: number, place: number, party?: number, passed_with?: number, released_as: number | null }} Came
- * @typedef {{ event_id: number, commitment: string, lobby_root: string, lobby_len: number, lane_lens: number[],
- *   seed: string | null, beacon: string | null, removals: { number: number, reason: number | null }[], visitors: Came[] }} Content
- * @typedef {{ content: Content, keyId: string, isSigned: boolean }} Evidence `isSigned` is false where the browser has no Ed25519.
+ * @typedef {{ visitor: string, lane: number, place: number, party?: number, passed_with?: number, released_as: number
+ *   | null }} Visitor
+ * @typedef {{ event_id: number, commitment: string, lobby_root: string, lobby_len: number, lane_lens: number[], seed:
+ *   string | null, beacon: string | null, removals: { number: number, reason: number | null }[], visitors: Visitor[] }}
+ *   Content
+ * @typedef {{ content: Content, keyId: string, isSigned: boolean }} Evidence `isSigned` is false where the browser
+ *   has no Ed25519.
  */
 
 /** Lines between two reports of progress. */
@@ -17,17 +20,24 @@ const TAIL = /,"key_id":"([0-9a-f]{16})","public_key":"([0-9a-f]{64})","signatur
 
 /** Ends a check. `text` is a key of `texts.js`, and `values` fill it in. */
 export class Finding extends Error {
-  /** @param {string} text @param {Record<string, string | number>} [values] */
+  /**
+   * @param {string} text
+   * @param {Record<string, string | number>} [values]
+   */
   constructor(text, values = {}) {
     super(text);
     this.values = values;
   }
 }
 
-/** Returns what the signature covers, and nothing else of the file. @param {Uint8Array<ArrayBuffer>} file @returns {Promise<Evidence>} */
+/**
+ * Returns what the signature covers, and nothing else of the file.
+ * @param {Uint8Array<ArrayBuffer>} file
+ * @returns {Promise<Evidence>}
+ */
 export async function read(file) {
   const text = (/** @type {Uint8Array} */ bytes) => new TextDecoder().decode(bytes);
-  const start = [0xef, 0xbb, 0xbf].every((byte, at) => file[at] === byte) ? 3 : 0;
+  const start = [0xef, 0xbb, 0xbf].every((byte, index) => file[index] === byte) ? 3 : 0;
   const tail = TAIL.exec(text(file.subarray(-400)));
   if (text(file.subarray(start, start + HEAD.length)) !== HEAD || !tail) throw new Finding("unreadable");
   const [whole, keyId, publicKey, signature] = tail;
@@ -51,7 +61,10 @@ export async function read(file) {
   return { content, keyId, isSigned: Boolean(key) };
 }
 
-/** @param {any} content @returns {content is Content} */
+/**
+ * @param {any} content
+ * @returns {content is Content}
+ */
 function isContent(content) {
   const isHex = (/** @type {unknown} */ digits, bytes = 32) =>
     typeof digits === "string" && digits.length === 2 * bytes && !/[^0-9a-f]/.test(digits);
@@ -66,21 +79,28 @@ function isContent(content) {
     [content.seed, content.beacon].every((value) => value === null || isHex(value)) &&
     all(content.lane_lens, isCount) &&
     content.lane_lens.length <= 256 &&
-    all(content.removals, (gone) => isCount(gone?.number) && (gone.reason === null || isCount(gone.reason))) &&
+    all(
+      content.removals,
+      (removed) => isCount(removed?.number) && (removed.reason === null || isCount(removed.reason)),
+    ) &&
     all(
       content.visitors,
-      (came) =>
-        isHex(came?.visitor, 16) &&
-        isCount(came.lane, 256) &&
-        isCount(came.place) &&
-        isCount(came.party ?? 1, 256) &&
-        isCount(came.passed_with ?? 0, 256) &&
-        (came.released_as === null || isCount(came.released_as)),
+      (entry) =>
+        isHex(entry?.visitor, 16) &&
+        isCount(entry.lane, 256) &&
+        isCount(entry.place) &&
+        isCount(entry.party ?? 1, 256) &&
+        isCount(entry.passed_with ?? 0, 256) &&
+        (entry.released_as === null || isCount(entry.released_as)),
     )
   );
 }
 
-/** Throws the first thing that does not fit. @param {Content} content @param {(share: number) => Promise<void>} progress */
+/**
+ * Throws a `Finding` for the first inconsistency.
+ * @param {Content} content
+ * @param {(share: number) => Promise<void>} progress
+ */
 export async function verify(content, progress) {
   const { seed, visitors } = content;
   if (seed === null) throw new Finding("early");
@@ -93,26 +113,32 @@ export async function verify(content, progress) {
     list.add(number, visitor, lane, party ?? 1);
   }
   if (list.root() !== content.lobby_root) throw new Finding("list");
-  const lanes = sequences(content, seed);
-  const gone = new Uint8Array(visitors.length);
+  const lanes = laneOrders(content, seed);
+  const removed = new Uint8Array(visitors.length);
   for (const { number } of content.removals) {
-    if (gone[number] !== 0) throw new Finding("removal", { number });
-    gone[number] = 1;
+    if (removed[number] !== 0) throw new Finding("removal", { number });
+    removed[number] = 1;
   }
-  for (const lane of lanes) verifyAdmissions(lane, visitors, gone);
+  for (const lane of lanes) verifyAdmissions(lane, visitors, removed);
 }
 
-/** Returns the visitors' numbers of each lane, by place. @param {Content} content @param {string} seed */
-function sequences({ visitors, lane_lens: lengths, lobby_len: lobby, beacon }, seed) {
+/**
+ * Returns the visitors' numbers of each lane, ordered by position.
+ * @param {Content} content
+ * @param {string} seed
+ */
+function laneOrders({ visitors, lane_lens: lengths, lobby_len: lobby, beacon }, seed) {
   const members = lengths.map(() => /** @type {number[]} */ ([]));
   visitors.forEach(({ lane }, number) => {
     if (lane >= members.length) throw new Finding("list");
     members[lane].push(number);
   });
   return members.map((numbers, lane) => {
-    if (numbers.reduce((early, number) => early + Number(number < lobby), 0) !== lengths[lane])
+    if (numbers.reduce((early, number) => early + Number(number < lobby), 0) !== lengths[lane]) {
       throw new Finding("list");
-    const [placeOf, sequence] = [shuffle(seed, beacon, lane, lengths[lane]), new Uint32Array(numbers.length)];
+    }
+    const placeOf = shuffle(seed, beacon, lane, lengths[lane]);
+    const sequence = new Uint32Array(numbers.length);
     numbers.forEach((number, rank) => {
       const place = placeOf(rank);
       if (visitors[number].place !== place) throw new Finding("misplaced", { number });
@@ -122,16 +148,21 @@ function sequences({ visitors, lane_lens: lengths, lobby_len: lobby, beacon }, s
   });
 }
 
-/** Nobody is let in before somebody ahead who still waits, unless too little was left for that party.
- * @param {Uint32Array} sequence @param {Came[]} visitors @param {Uint8Array} gone */
-function verifyAdmissions(sequence, visitors, gone) {
-  let [last, waits] = [-1, false];
+/**
+ * Checks that visitors were admitted in order. A party may be skipped only if too few tickets were left for it.
+ * @param {Uint32Array} sequence
+ * @param {Visitor[]} visitors
+ * @param {Uint8Array} removed
+ */
+function verifyAdmissions(sequence, visitors, removed) {
+  let last = -1;
+  let waits = false;
   for (const number of sequence) {
     const { passed_with: left, party, released_as: turn } = visitors[number];
     if (typeof left === "number") {
       if (left >= (party ?? 1)) throw new Finding("passedOver", { number });
     } else if (turn === null) {
-      waits ||= !gone[number];
+      waits ||= !removed[number];
     } else if (waits || turn <= last) {
       throw new Finding("overtaken", { number });
     } else {
@@ -140,7 +171,10 @@ function verifyAdmissions(sequence, visitors, gone) {
   }
 }
 
-/** Returns what two visitors compare to know that they were shown the same draw. @param {Content} content */
+/**
+ * Returns what two visitors compare to know that they were shown the same draw.
+ * @param {Content} content
+ */
 export function fingerprint({ lobby_root: root, commitment, beacon }) {
   const hash = sha256(unhex(root), unhex(commitment), unhex(beacon ?? ""));
   return hex(hash.subarray(0, 10)).replace(/.{4}(?!$)/g, "$& ");

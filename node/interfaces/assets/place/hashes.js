@@ -1,21 +1,25 @@
-// SHA-256 (FIPS 180-4) and SipHash-2-4. The browser's own SHA-256 answers by a promise, which is too slow for the two
+// SHA-256 (FIPS 180-4) and SipHash-2-4. The browser's own SHA-256 is asynchronous, which is too slow for the two
 // million short inputs of a large lobby, and it has no SipHash.
 
 const isPrime = (/** @type {number} */ number) =>
-  Array.from({ length: number - 2 }).every((_, at) => number % (at + 2));
-const PRIMES = Array.from({ length: 310 }, (_, at) => at + 2).filter(isPrime);
+  Array.from({ length: number - 2 }).every((_, index) => number % (index + 2));
+const PRIMES = Array.from({ length: 310 }, (_, index) => index + 2).filter(isPrime);
 const fraction = (/** @type {number} */ root) => ((root % 1) * 2 ** 32) | 0;
 const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fraction(Math.cbrt(prime)));
-const FIRST_STATE = Int32Array.from(PRIMES.slice(0, 8), (prime) => fraction(Math.sqrt(prime)));
+const INITIAL_STATE = Int32Array.from(PRIMES.slice(0, 8), (prime) => fraction(Math.sqrt(prime)));
 
 /** The longest input: two blocks, less their padding. */
 const INPUT_MAX = 119;
 const blocks = new Uint8Array(128);
 const blockWords = new DataView(blocks.buffer);
-const [state, schedule] = [new Int32Array(8), new Int32Array(64)];
-const turned = (/** @type {number} */ word, /** @type {number} */ by) => (word >>> by) | (word << (32 - by));
+const state = new Int32Array(8);
+const schedule = new Int32Array(64);
+const rotateRight = (/** @type {number} */ word, /** @type {number} */ by) => (word >>> by) | (word << (32 - by));
 
-/** Returns the hash of the parts, one after the other. @param {...ArrayLike<number>} parts */
+/**
+ * Returns the hash of the parts, one after the other.
+ * @param {...ArrayLike<number>} parts
+ */
 export function sha256(...parts) {
   let length = 0;
   for (const part of parts) {
@@ -27,7 +31,7 @@ export function sha256(...parts) {
   blocks.fill(0, length, end);
   blocks[length] = 0x80;
   blockWords.setUint32(end - 4, length * 8);
-  state.set(FIRST_STATE);
+  state.set(INITIAL_STATE);
   for (let first = 0; first < end; first += 64) compress(first);
   const hash = new Uint8Array(32);
   for (let at = 0; at < 32; at++) hash[at] = state[at >> 2] >>> (24 - 8 * (at & 3));
@@ -41,7 +45,8 @@ function compress(first) {
     const far = schedule[at - 15],
       near = schedule[at - 2];
     const mixed =
-      (turned(far, 7) ^ turned(far, 18) ^ (far >>> 3)) + (turned(near, 17) ^ turned(near, 19) ^ (near >>> 10));
+      (rotateRight(far, 7) ^ rotateRight(far, 18) ^ (far >>> 3)) +
+      (rotateRight(near, 17) ^ rotateRight(near, 19) ^ (near >>> 10));
     schedule[at] = schedule[at - 16] + schedule[at - 7] + mixed;
   }
   let a = state[0],
@@ -54,9 +59,13 @@ function compress(first) {
     h = state[7];
   for (let at = 0; at < 64; at++) {
     const one =
-      (h + (turned(e, 6) ^ turned(e, 11) ^ turned(e, 25)) + ((e & f) ^ (~e & g)) + ROUND_CONSTANTS[at] + schedule[at]) |
+      (h +
+        (rotateRight(e, 6) ^ rotateRight(e, 11) ^ rotateRight(e, 25)) +
+        ((e & f) ^ (~e & g)) +
+        ROUND_CONSTANTS[at] +
+        schedule[at]) |
       0;
-    const two = ((turned(a, 2) ^ turned(a, 13) ^ turned(a, 22)) + ((a & b) ^ (a & c) ^ (b & c))) | 0;
+    const two = ((rotateRight(a, 2) ^ rotateRight(a, 13) ^ rotateRight(a, 22)) + ((a & b) ^ (a & c) ^ (b & c))) | 0;
     h = g;
     g = f;
     f = e;
@@ -76,34 +85,47 @@ function compress(first) {
   state[7] += h;
 }
 
-/** Returns the hash of at most seven bytes. @param {Uint8Array} key of 16 bytes @param {number[]} bytes */
+/**
+ * Returns the hash of at most seven bytes.
+ * @param {Uint8Array} key of 16 bytes
+ * @param {number[]} bytes
+ */
 export function sipHash(key, bytes) {
   const words = new DataView(key.buffer, key.byteOffset);
-  const [low, high] = [words.getBigUint64(0, true), words.getBigUint64(8, true)];
+  const low = words.getBigUint64(0, true);
+  const high = words.getBigUint64(8, true);
   const v = BigUint64Array.of(
     low ^ 0x736f6d6570736575n,
     high ^ 0x646f72616e646f6dn,
     low ^ 0x6c7967656e657261n,
     high ^ 0x7465646279746573n,
   );
-  const turn = (/** @type {number} */ at, /** @type {bigint} */ by) => (v[at] = (v[at] << by) | (v[at] >> (64n - by)));
-  /** @param {number} sum @param {number} other @param {bigint} by */
+  const rotateLeft = (/** @type {number} */ at, /** @type {bigint} */ by) =>
+    (v[at] = (v[at] << by) | (v[at] >> (64n - by)));
+  /**
+   * @param {number} sum
+   * @param {number} other
+   * @param {bigint} by
+   */
   const mix = (sum, other, by) => {
     v[sum] += v[other];
-    turn(other, by);
+    rotateLeft(other, by);
     v[other] ^= v[sum];
   };
   const rounds = (/** @type {number} */ count) => {
     while (count--) {
       mix(0, 1, 13n);
-      turn(0, 32n);
+      rotateLeft(0, 32n);
       mix(2, 3, 16n);
       mix(0, 3, 21n);
       mix(2, 1, 17n);
-      turn(2, 32n);
+      rotateLeft(2, 32n);
     }
   };
-  const word = bytes.reduce((word, byte, at) => word | (BigInt(byte) << BigInt(8 * at)), BigInt(bytes.length) << 56n);
+  const word = bytes.reduce(
+    (word, byte, index) => word | (BigInt(byte) << BigInt(8 * index)),
+    BigInt(bytes.length) << 56n,
+  );
   v[3] ^= word;
   rounds(2);
   v[0] ^= word;

@@ -13,7 +13,11 @@ const element = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (d
 /** Counts checks: only the latest may write to the page. */
 let checks = 0;
 
-/** @param {string} state @param {string} headline @param {import("./visitor.js").Line[]} lines */
+/**
+ * @param {string} state
+ * @param {string} headline
+ * @param {import("./visitor.js").Line[]} lines
+ */
 function show(state, headline, detail = "", lines = []) {
   element("verdict").className = state;
   element("headline").textContent = headline;
@@ -30,14 +34,19 @@ function show(state, headline, detail = "", lines = []) {
 
 /** @param {ReadableStream<Uint8Array<ArrayBuffer>>} stream */
 async function bytesOf(stream) {
-  const [reader, parts] = [stream.getReader(), /** @type {Uint8Array<ArrayBuffer>[]} */ ([])];
+  const reader = stream.getReader();
+  const parts = /** @type {Uint8Array<ArrayBuffer>[]} */ ([]);
   for (let length = 0, part; (part = (await reader.read()).value); parts.push(part)) {
     if ((length += part.length) <= MEGABYTES_MAX * 1e6) continue;
     await reader.cancel();
     throw new Finding("large", { megabytes: MEGABYTES_MAX });
   }
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  parts.reduce((at, part) => (whole.set(part, at), at + part.length), 0);
+  let offset = 0;
+  for (const part of parts) {
+    whole.set(part, offset);
+    offset += part.length;
+  }
   return whole;
 }
 
@@ -57,21 +66,21 @@ async function download(address) {
 async function check(file) {
   const own = ++checks;
   /** @type {typeof show} */
-  const tell = (...what) => (own === checks ? show(...what) : undefined);
+  const report = (...what) => (own === checks ? show(...what) : undefined);
   try {
     const link = readLink(location.hash.slice(1));
-    tell("busy", say("loading"));
+    report("busy", say("loading"));
     const evidence = await read(await (file ? bytesOf(file.stream()) : download(link.evidence)));
     await verify(evidence.content, (share) => {
-      tell("busy", say("checking", { percent: Math.floor(100 * share) }));
+      report("busy", say("checking", { percent: Math.floor(100 * share) }));
       return new Promise((painted) => setTimeout(painted));
     });
     const { place, count, lines } = prove(link, evidence);
-    tell("yes", say("proven", { place, count }), say("provenMore"), lines);
+    report("yes", say("proven", { place, count }), say("provenMore"), lines);
   } catch (error) {
-    if (!(error instanceof Finding)) return tell("open", say("unknown"), String(error));
-    if (UNDECIDED.includes(error.message)) tell("open", say("unknown"), say(error.message, error.values));
-    else tell("no", say("untrue"), say(error.message, error.values), [{ text: "keep" }]);
+    if (!(error instanceof Finding)) return report("open", say("unknown"), String(error));
+    if (UNDECIDED.includes(error.message)) report("open", say("unknown"), say(error.message, error.values));
+    else report("no", say("untrue"), say(error.message, error.values), [{ text: "keep" }]);
   }
 }
 

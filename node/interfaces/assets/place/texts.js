@@ -1,4 +1,4 @@
-// All that the page says, in English and Chinese. `{name}` stands for a value.
+// The page's texts, in English and Chinese. `{name}` stands for a value.
 
 const en = {
   title: "Verify your queue position",
@@ -15,7 +15,7 @@ const en = {
   promised: "The draw used the random seed that the seller committed to in your link.",
   drawn: "You are one of {count} who joined before the sale opened. Their order was decided only by the draw.",
   late: "The record shows that you joined after the sale opened. You are queued in order of arrival, behind the {count} who joined before it opened.",
-  inSequence: "The seller's record shows that visitors were admitted in queue order.",
+  inOrder: "The seller's record shows that visitors were admitted in queue order.",
   party: "Others were admitted first because you wanted {party} tickets together and only {left} remained.",
   left: "The record shows that you left the queue.",
   removed: "The organiser removed you under rule {rule}.",
@@ -64,7 +64,7 @@ const zh = {
   promised: "抽签所用的随机种子与售票方在你的链接中承诺的一致。",
   drawn: "你是开售前到场的 {count} 人之一，先后顺序完全由抽签决定。",
   late: "记录显示你在开售后到场，按到场顺序排在开售前到场的 {count} 人之后。",
-  inSequence: "根据售票方的记录，访客均按位置依次放行。",
+  inOrder: "根据售票方的记录，访客均按位置依次放行。",
   party: "当时只剩 {left} 张票，而你需要 {party} 张，因此其他人先被放行。",
   left: "记录显示你已离开队列。",
   removed: "主办方依据第 {rule} 条规则将你移出队列。",
@@ -98,7 +98,10 @@ const zh = {
 export const language =
   navigator.languages.map((tag) => tag.slice(0, 2)).find((tag) => ["en", "zh"].includes(tag)) ?? "en";
 
-/** @param {string} key @param {Record<string, string | number>} [values] */
+/**
+ * @param {string} key
+ * @param {Record<string, string | number>} [values]
+ */
 export function say(key, values = {}) {
   const texts = /** @type {Record<string, string>} */ (language === "zh" ? zh : en);
   return texts[key].replace(/{(\w+)}/g, (_, name) => values[name].toLocaleString(language));

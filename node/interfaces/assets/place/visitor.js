@@ -1,16 +1,23 @@
-// What a visitor's link says, and what true evidence proves about that visitor.
+// Parses a visitor's link, and lists what verified evidence proves about that visitor.
 
 import { Finding, fingerprint } from "./evidence.js";
 
 /**
- * @typedef {{ evidence: string | null, number: number, visitor: string, commitment: string, place: number | null }} Link
+ * @typedef {{ evidence: string | null, number: number, visitor: string, commitment: string, place: number | null }}
+ *   Link
  * @typedef {{ text: string, values?: Record<string, string | number>, isProven?: boolean }} Line
  */
 
-/** @param {string} fragment of the page's address, without its `#` @returns {Link} */
+/**
+ * @param {string} fragment of the page's address, without its `#`
+ * @returns {Link}
+ */
 export function readLink(fragment) {
   const fields = new URLSearchParams(fragment);
-  /** @param {string} field @param {RegExp} form */
+  /**
+   * @param {string} field
+   * @param {RegExp} form
+   */
   const take = (field, form) => {
     const value = (fields.get(field) ?? "").replace(/[\s-]/g, "").toLowerCase();
     if (!form.test(value) || fields.get(field)?.startsWith("-")) throw new Finding("link", { field });
@@ -25,20 +32,25 @@ export function readLink(fragment) {
   };
 }
 
-/** Returns the visitor's place, counted from 1, and what is known about it. @param {Link} link @param {import("./evidence.js").Evidence} evidence */
+/**
+ * Returns the visitor's place, counted from 1, and what is known about it.
+ * @param {Link} link
+ * @param {import("./evidence.js").Evidence} evidence
+ */
 export function prove(link, { content, keyId, isSigned }) {
   if (content.commitment !== link.commitment) throw new Finding("promise");
   const own = content.visitors[link.number];
   if (own?.visitor !== link.visitor) throw new Finding("missing");
-  if (link.place !== null && link.place !== own.place)
+  if (link.place !== null && link.place !== own.place) {
     throw new Finding("told", { told: link.place + 1, place: own.place + 1 });
+  }
   const isDrawn = link.number < content.lobby_len;
   const removal = content.removals.find(({ number }) => number === link.number);
   /** @type {(Line | false)[]} */
   const lines = [
     { text: "promised", isProven: true },
     { text: isDrawn ? "drawn" : "late", values: { count: content.lane_lens[own.lane] }, isProven: isDrawn },
-    { text: "inSequence", isProven: true },
+    { text: "inOrder", isProven: true },
     own.passed_with !== undefined && { text: "party", values: { left: own.passed_with, party: own.party ?? 1 } },
     removal?.reason === null && { text: "left" },
     typeof removal?.reason === "number" && { text: "removed", values: { rule: removal.reason } },

@@ -1,31 +1,37 @@
-// Calls of the node's public API, with the session's cookie.
+// The client of the node's HTTP API. It authenticates with the session cookie.
 
 import { MESSAGE_IDS, readJson } from "./detail.js";
 
-/** How far the cluster's clock is ahead of this browser's. Keys carry a time, and the cluster refuses a wrong one. */
+/**
+ * How far the cluster's clock is ahead of this browser's. Idempotency keys contain a timestamp, which the cluster
+ * checks.
+ */
 let aheadMs = 0;
 
 export const now = () => Date.now() + aheadMs;
 
-/** Resolves a path of the node, such as `/v1/events`. A reverse proxy may serve the node under a prefix. @param {string} path */
+/**
+ * Resolves a path of the node, such as `/v1/events`. A reverse proxy may serve the node under a prefix.
+ * @param {string} path
+ */
 export const url = (path) => (/^\/(?!\/)/.test(path) ? new URL(`..${path}`, import.meta.url).href : path);
 
-/** A refusal or a failure, as the API describes it. */
+/** An error response of the API, or a request that got no response. */
 export class Problem extends Error {
-  /** @param {Partial<Api["Problem"]>} told */
-  constructor(told) {
-    super(told.detail);
-    this.reason = told.reason ?? "INTERNAL";
-    this.retry = told.retry ?? "never";
-    this.inTheWay = told.in_the_way ?? {};
-    /** 0: there was no answer. */
-    this.status = told.status ?? 0;
-    /** An earlier call of the same form has had its effect. */
+  /** @param {Partial<Api["Problem"]>} body */
+  constructor(body) {
+    super(body.detail);
+    this.reason = body.reason ?? "INTERNAL";
+    this.retry = body.retry ?? "never";
+    this.conflict = body.in_the_way ?? {};
+    /** The HTTP status, or 0 if there was no response. */
+    this.status = body.status ?? 0;
+    /** An earlier call of the same form has already taken effect. */
     this.isPartial = false;
   }
 }
 
-/** Makes a UUIDv7: the key under which a write may be repeated. */
+/** Returns a new idempotency key, a UUIDv7. */
 export function newKey() {
   const random = [...crypto.getRandomValues(new Uint8Array(9))]
     .map((byte) => byte.toString(16).padStart(2, "0"))
@@ -34,45 +40,81 @@ export function newKey() {
   return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-/** Returns the key of one step of a write that takes several calls. @param {string} key @param {number} step 1 to 4095. */
+/**
+ * Returns the key of one step of a write that takes several calls.
+ * @param {string} key
+ * @param {number} step 1 to 4095.
+ */
 export const stepKey = (key, step) =>
   key.slice(0, 15) + (parseInt(key.slice(15, 18), 16) ^ step).toString(16).padStart(3, "0") + key.slice(18);
 
-/** Adds the parameters that have a value to a path. @template {string} P @param {P} path @param {Http.Query<P>} parameters @returns {P} It has the same route. */
+/**
+ * Adds the parameters that have a value to a path.
+ * @template {string} P
+ * @param {P} path
+ * @param {Http.Query<P>} parameters
+ * @returns {P} It has the same route.
+ */
 export function withQuery(path, parameters) {
   const given = Object.entries(parameters).filter(([, value]) => value != null && value !== "");
   const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
   return /** @type {P} */ (query ? `${path}?${query}` : path);
 }
 
-/** @template T The response, which is not validated. @param {string} path @param {RequestInit} request @returns {Promise<T>} */
+/**
+ * @template T The response, which is not validated.
+ * @param {string} path
+ * @param {RequestInit} request
+ * @returns {Promise<T>}
+ */
 async function call(path, request) {
-  const lost = request.method ? { reason: "UNKNOWN_OUTCOME", retry: "later" } : { reason: "NO_ANSWER", retry: "later" };
-  let answer, told;
+  const noResponse = request.method
+    ? { reason: "UNKNOWN_OUTCOME", retry: "later" }
+    : { reason: "NO_ANSWER", retry: "later" };
+  let response, body;
   try {
-    answer = await fetch(url(path), { ...request, headers: { ...request.headers, ...MESSAGE_IDS } });
-    told = answer.status === 204 ? null : await readJson(answer);
+    response = await fetch(url(path), { ...request, headers: { ...request.headers, ...MESSAGE_IDS } });
+    body = response.status === 204 ? null : await readJson(response);
   } catch (error) {
-    if (answer?.status === 413) throw new Problem({ reason: "TOO_LARGE_FOR_PROXY", status: 413 });
-    // An answer that is not ours, like a proxy's page, says nothing of a write either.
-    throw request.signal?.aborted ? error : new Problem(lost);
+    if (response?.status === 413) throw new Problem({ reason: "TOO_LARGE_FOR_PROXY", status: 413 });
+    // After a response that is not JSON, such as a proxy's error page, the outcome of a write is unknown too.
+    throw request.signal?.aborted ? error : new Problem(noResponse);
   }
-  const offMs = Date.parse(answer.headers.get("date") ?? "") - Date.now();
-  if (Math.abs(offMs - aheadMs) > 3000) aheadMs = offMs;
-  if (answer.ok) return told;
-  if (answer.status === 401 && path !== "/v1/session") dispatchEvent(new Event("signed-out"));
-  throw new Problem(told?.reason ? told : lost);
+  const offsetMs = Date.parse(response.headers.get("date") ?? "") - Date.now();
+  if (Math.abs(offsetMs - aheadMs) > 3000) aheadMs = offsetMs;
+  if (response.ok) return body;
+  if (response.status === 401 && path !== "/v1/session") dispatchEvent(new Event("signed-out"));
+  throw new Problem(body?.reason ? body : noResponse);
 }
 
-/** @template {string} P @param {Http.Path<"GET", P>} path @param {AbortSignal} [signal] @returns {Promise<Http.Response<"GET", P>>} */
+/**
+ * @template {string} P
+ * @param {Http.Path<"GET", P>} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Http.Response<"GET", P>>}
+ */
 export const get = (path, signal) => call(path, { signal });
 
-/** Returns null where the API refuses for this reason. @template {string} P @param {string} reason @param {Http.Path<"GET", P>} path @param {AbortSignal} [signal] @returns {Promise<Http.Response<"GET", P> | null>} */
+/**
+ * Works like `get`, but returns null if the request fails with this reason.
+ * @template {string} P
+ * @param {string} reason
+ * @param {Http.Path<"GET", P>} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Http.Response<"GET", P> | null>}
+ */
 export const getUnless = (reason, path, signal) =>
   call(path, { signal }).catch((error) => (error.reason === reason ? null : Promise.reject(error)));
 
-/** Writes. A text or a file is sent as it is, anything else as JSON.
- * @template {Http.Method} M @template {string} P @param {M} method @param {Http.Path<M, P>} path @param {Http.Arguments<M, P>} bodyAndKey @returns {Promise<Http.Response<M, P>>} */
+/**
+ * Sends a write request. A string or a file is sent unchanged, anything else as JSON.
+ * @template {Http.Method} M
+ * @template {string} P
+ * @param {M} method
+ * @param {Http.Path<M, P>} path
+ * @param {Http.Arguments<M, P>} bodyAndKey
+ * @returns {Promise<Http.Response<M, P>>}
+ */
 export function send(method, path, ...bodyAndKey) {
   /** @type {[body?: unknown, key?: string]} */
   const [body, key = newKey()] = bodyAndKey;

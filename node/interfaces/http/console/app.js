@@ -4,7 +4,7 @@ import { Problem, get, send } from "./api.js";
 import { dialog, notices, problemBox } from "./ask.js";
 import { brand, showBranding } from "./branding.js";
 import { eventBadges, tabs } from "./components.js";
-import { bar, button, fill, h, link, quiet, refill } from "./dom.js";
+import { bar, button, fill, h, link, mutedText, refill } from "./dom.js";
 import { applyTheme, heading, markCurrent, preferences, sidebar } from "./frame.js";
 import { icon } from "./icons.js";
 import { follow, staleNotice } from "./live.js";
@@ -12,7 +12,7 @@ import { EVENT_PAGES, PAGES } from "./pages.js";
 import { signIn } from "./pages/sign-in.js";
 import { problemBanner } from "./problems.js";
 import { runShortcut } from "./shortcuts.js";
-import { dated, language, moment, t } from "./text.js";
+import { language, nameWithDate, t, timeElement } from "./text.js";
 
 /** Matches the links that lead into the console, such as an invitation. */
 const ENTRY_LINK = /^#[\w-]+=/;
@@ -20,26 +20,32 @@ const ENTRY_LINK = /^#[\w-]+=/;
 const main = h("main", { tabindex: -1 });
 /** @type {Api["Session"] | null} */
 let session = null;
-let leaving = new AbortController();
+let abortController = new AbortController();
 /** @type {(() => unknown)[]} Each reports whether a part of the page has unsaved changes. */
 let guards = [];
 
 const hasUnsavedChanges = () => guards.some((isDirty) => isDirty());
 
-/** The cluster's nodes are not for the staff of one organiser. @param {string} [right] */
+/**
+ * Returns whether the session has a right. An organiser's staff never have access to nodes.
+ * @param {string} [right]
+ */
 const may = (right) =>
   !right || (Boolean(session?.rights.includes(right)) && !(right.startsWith("nodes:") && session?.organiser));
 
 function leave() {
-  leaving.abort();
-  leaving = new AbortController();
+  abortController.abort();
+  abortController = new AbortController();
   guards = [];
   document.querySelectorAll("dialog").forEach((open) => open.close());
-  return leaving.signal;
+  return abortController.signal;
 }
 
-/** @param {Api["Session"] | null} known @param {unknown} [why] Why there is no session. */
-async function start(known, why) {
+/**
+ * @param {Api["Session"] | null} known
+ * @param {unknown} [error] Why there is no session.
+ */
+async function start(known, error) {
   session = null;
   const signal = leave();
   await showBranding(known);
@@ -47,14 +53,16 @@ async function start(known, why) {
   session = known;
   document.body.className = known ? "inside" : "outside";
   main.ariaBusy = null;
-  if (!known)
-    return void fill(
+  if (!known) {
+    fill(
       document.body,
       h("header", {}, brand),
-      fill(main, signIn(start, why)),
+      fill(main, signIn(start, error)),
       h("footer", {}, preferences()),
       notices,
     );
+    return;
+  }
   const signOut = () => send("DELETE", "/v1/session").then(() => start(null));
   fill(
     document.body,
@@ -68,11 +76,18 @@ async function start(known, why) {
   open();
 }
 
-/** Returns an event's heading with its tabs, and what its pages know of it. @param {string} id @param {string} part @param {AbortSignal} signal */
-async function ofEvent(id, part, signal) {
-  const [path, href] = [/** @type {const} */ (`/v1/events/${encodeURIComponent(id)}`), `#/events/${id}`];
+/**
+ * Returns an event's heading with its tabs, and the context for its pages.
+ * @param {string} id
+ * @param {string} part
+ * @param {AbortSignal} signal
+ */
+async function loadEvent(id, part, signal) {
+  const path = /** @type {const} */ (`/v1/events/${encodeURIComponent(id)}`);
+  const href = `#/events/${id}`;
   const [event, listing] = await Promise.all([get(path, signal), get(`${path}/listing`, signal)]);
-  const [zone, badges] = [listing.zone || event.time_zone || "UTC", h("span")];
+  const zone = listing.zone || event.time_zone || "UTC";
+  const badges = h("span");
   /** @param {Api["EventSummary"]} now */
   const showPhase = ({ phase, frozen, cancelled, test_mode }) => {
     const state = { phase: frozen ? "frozen" : cancelled ? "cancelled" : phase, test_mode, draft: listing.draft };
@@ -87,7 +102,7 @@ async function ofEvent(id, part, signal) {
     subtitle: h(
       "span",
       { class: "facts" },
-      event.starts_at && h("span", {}, icon("calendar"), moment(event.starts_at, zone)),
+      event.starts_at && h("span", {}, icon("calendar"), timeElement(event.starts_at, zone)),
       event.venue && h("span", {}, icon("pin"), event.venue),
     ),
     tabs: tabs(
@@ -104,7 +119,7 @@ async function ofEvent(id, part, signal) {
 
 async function open() {
   if (!session) return;
-  // The first release's page had an event's number alone.
+  // Links of release 0.1 contain only the event ID.
   if (/^#\d+$/.test(location.hash)) return location.replace(`#/events/${location.hash.slice(1)}`);
   const signal = leave();
   const [address, query] = location.hash.replace(/^#\/?/, "").split("?");
@@ -122,14 +137,14 @@ async function open() {
   let content;
   /** @type {Parameters<Page["follow"]>} */
   let followed = [[], {}];
-  /** @type {Awaited<ReturnType<typeof ofEvent>> | undefined} */
-  let about;
+  /** @type {Awaited<ReturnType<typeof loadEvent>> | undefined} */
+  let eventContext;
   try {
     if (!route || !may(route.right)) throw new Problem({ reason: route ? "FORBIDDEN" : "UNKNOWN_PATH" });
-    about = isOfEvent ? await ofEvent(id, part, signal) : undefined;
+    eventContext = isOfEvent ? await loadEvent(id, part, signal) : undefined;
     const module = await import(`./pages/${route.name === "orders" && rest ? "order" : route.name}.js`);
     content = await module.open({
-      ...about,
+      ...eventContext,
       signal,
       rest,
       session,
@@ -142,19 +157,23 @@ async function open() {
       guard: (/** @type {() => unknown} */ isDirty) => signal.aborted || guards.push(isDirty),
     });
   } catch (error) {
-    content = [problemBox(error, open), !about && first && bar(link(t("nav.home"), "#/", "button"))];
+    content = [problemBox(error, open), !eventContext && first && bar(link(t("nav.home"), "#/", "button"))];
   }
   if (signal.aborted) return;
-  const [[topics, readers], showPhase] = [followed, about?.showPhase];
-  const event = (/** @type {Api["EventSummary"]} */ now) => (showPhase?.(now), readers.event?.(now));
+  const [topics, readers] = followed;
+  const showPhase = eventContext?.showPhase;
+  const event = (/** @type {Api["EventSummary"]} */ now) => {
+    showPhase?.(now);
+    readers.event?.(now);
+  };
   follow(
     signal,
-    (about ? ["event", ...topics] : topics).map((topic) => (about ? `${topic}:${id}` : topic)),
+    (eventContext ? ["event", ...topics] : topics).map((topic) => (eventContext ? `${topic}:${id}` : topic)),
     { ...readers, event },
   );
-  fill(main, heading({ ...head, ...about?.head }), content).ariaBusy = null;
-  const titles = about
-    ? [t(`page.${route?.name}`), dated(about.event.name, about.event.starts_at_local)]
+  fill(main, heading({ ...head, ...eventContext?.head }), content).ariaBusy = null;
+  const titles = eventContext
+    ? [t(`page.${route?.name}`), nameWithDate(eventContext.event.name, eventContext.event.starts_at_local)]
     : [main.querySelector("h1")?.textContent];
   document.title = [...new Set([...titles, "Onsale"])].join(" · ");
   /** @type {HTMLElement} */ (main.querySelector("[data-focus]") ?? main).focus({ preventScroll: true });
@@ -168,9 +187,9 @@ async function enter() {
   if (ENTRY_LINK.test(location.hash)) return start(null);
   const known = () => get("/v1/session");
   const entered = secret
-    ? send("POST", "/v1/session", { link: secret }).catch((why) => known().catch(() => Promise.reject(why)))
+    ? send("POST", "/v1/session", { link: secret }).catch((error) => known().catch(() => Promise.reject(error)))
     : known();
-  await entered.then(start, (why) => start(null, secret || why.reason !== "UNAUTHENTICATED" ? why : null));
+  await entered.then(start, (error) => start(null, secret || error.reason !== "UNAUTHENTICATED" ? error : null));
 }
 
 function navigate() {
@@ -178,12 +197,18 @@ function navigate() {
   return ENTRY_LINK.test(location.hash) ? enter() : open();
 }
 
-/** Stays on the page until the user agrees to lose its changes. @param {HashChangeEvent} event */
+/**
+ * Stays on the page until the user agrees to lose its changes.
+ * @param {HashChangeEvent} event
+ */
 function confirmLeaving({ oldURL, newURL }) {
   history.replaceState(null, "", oldURL);
-  const discard = () => (history.replaceState(null, "", newURL), navigate());
+  const discard = () => {
+    history.replaceState(null, "", newURL);
+    navigate();
+  };
   dialog(t("unsaved"), (close) => [
-    quiet(t("unsaved.hint")),
+    mutedText(t("unsaved.hint")),
     bar(button(t("unsaved.stay"), close, "primary"), button(t("unsaved.discard"), discard)),
   ]);
 }
@@ -194,7 +219,7 @@ addEventListener("keydown", (event) => session && runShortcut(event, may));
 addEventListener("branding", () => showBranding(session));
 addEventListener("signed-out", () => session && start(null, new Problem({ reason: "SESSION_ENDED" })));
 document.documentElement.lang = language;
-// The first release's page kept a key there.
+// Release 0.1 stored an API key here.
 localStorage.removeItem("onsale-key");
 applyTheme();
 enter();

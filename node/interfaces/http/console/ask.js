@@ -1,5 +1,5 @@
-// Forms that write, and how their failures look. A form keeps its key until the outcome is certain, so a double click or a
-// repeated question has its effect once.
+// Forms and dialogs that send writes, and their error messages. A form keeps its idempotency key until the outcome is
+// known, so a double click or a retry takes effect only once.
 
 import { Problem, newKey } from "./api.js";
 import { bar, button, fill, h, values } from "./dom.js";
@@ -16,28 +16,38 @@ export function notify(text) {
 }
 
 /** @param {unknown} error */
-export const isUnknown = (error) => error instanceof Problem && error.reason === "UNKNOWN_OUTCOME";
+export const isUnknownOutcome = (error) => error instanceof Problem && error.reason === "UNKNOWN_OUTCOME";
 
-/** Judges the failure of a write that was tried before without a certain answer. A refusal on the way to the sale, like a
- * missing leader, says nothing of that first try. @param {unknown} error */
-export function ofRetry(error) {
+/**
+ * Returns the error to report when the retry of a write fails. If the retry did not reach the sale, for example for
+ * lack of a leader, the outcome of the first attempt is still unknown.
+ * @param {unknown} error
+ */
+export function retryError(error) {
   const isUndecided = error instanceof Problem && ([0, 401, 429].includes(error.status) || error.status >= 500);
   return isUndecided ? new Problem({ reason: "UNKNOWN_OUTCOME" }) : error;
 }
 
-/** Marks the failure of a form's later call. @param {Problem} error */
-export const partly = (error) => Promise.reject(Object.assign(error, { isPartial: true }));
+/**
+ * Rethrows an error, and notes that an earlier call of the same form has taken effect.
+ * @param {Problem} error
+ */
+export const rethrowPartial = (error) => Promise.reject(Object.assign(error, { isPartial: true }));
 
-/** Explains a problem in the reader's language. Without a translation, the API's sentence is shown on request. @param {Problem} problem */
-function explanation({ message, reason, inTheWay }) {
+/**
+ * Explains a problem in the reader's language. Without a translation, the API's sentence is shown on request.
+ * @param {Problem} problem
+ */
+function explanation({ message, reason, conflict }) {
   if (!reason) return h("p", {}, message);
   // These sentences count seats and sections from 0, which means nothing to staff.
-  if (inTheWay.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason))
-    return h("p", {}, seatName(inTheWay.seat_name));
+  if (conflict.seat_name && ["SEAT_TAKEN", "SEAT_BLOCKED"].includes(reason)) {
+    return h("p", {}, seatName(conflict.seat_name));
+  }
   const text = detail(message).replace(/^([\w.]+):/, (all, field) =>
     has(`field.${field}`) ? `${t(`field.${field}`)}:` : all,
   );
-  const seat = inTheWay.seat_name && ` (${seatName(inTheWay.seat_name)})`;
+  const seat = conflict.seat_name && ` (${seatName(conflict.seat_name)})`;
   if (language === "en" || detail(message) !== message) return h("p", { class: "sentence" }, text, seat);
   return h(
     "details",
@@ -47,16 +57,21 @@ function explanation({ message, reason, inTheWay }) {
   );
 }
 
-/** Says what happened and what was changed. @param {unknown} error @param {(() => unknown) | null} again @param {boolean} wrote */
-export function problemBox(error, again, wrote = false) {
-  if (isUnknown(error)) {
-    const ask = again && button(t("unknown.again"), again, "primary");
+/**
+ * Shows an error and, after a write, whether anything was changed.
+ * @param {unknown} error
+ * @param {(() => unknown) | null} retry
+ * @param {boolean} isWrite
+ */
+export function problemBox(error, retry, isWrite = false) {
+  if (isUnknownOutcome(error)) {
+    const retryButton = retry && button(t("unknown.again"), retry, "primary");
     return h(
       "div",
       { class: "problem unknown", role: "alert" },
       h("strong", {}, t("unknown")),
       h("p", {}, t("unknown.why")),
-      ask,
+      retryButton,
     );
   }
   const problem =
@@ -71,37 +86,41 @@ export function problemBox(error, again, wrote = false) {
       "strong",
       {},
       icon("alert"),
-      t(has(known) ? known : wrote && !problem.reason ? "problem.BAD_REQUEST" : "problem"),
+      t(has(known) ? known : isWrite && !problem.reason ? "problem.BAD_REQUEST" : "problem"),
     ),
     problem.message && explanation(problem),
-    wrote && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
-    problem.retry === "later" && again && button(t("problem.again"), again),
+    isWrite && h("p", {}, t(problem.isPartial ? "problem.partly" : "problem.unchanged")),
+    problem.retry === "later" && retry && button(t("problem.again"), retry),
   );
 }
 
 /** @typedef {(values: Record<string, string>, key: string, form: HTMLFormElement) => Promise<unknown>} Submit */
 
-/** @param {Child} fields @param {Child} buttons @param {Submit} submit */
+/**
+ * @param {Child} fields
+ * @param {Child} buttons
+ * @param {Submit} submit
+ */
 export function form(fields, buttons, submit) {
   const outcome = h("div");
   const element = h("form", { class: "form", onsubmit }, fields, outcome, bar(buttons));
-  /** @type {{key: string, given: Record<string, string>} | null} What was sent and has no certain answer. */
-  let open = null;
+  /** @type {{key: string, given: Record<string, string>} | null} The submission whose outcome is still unknown. */
+  let pending = null;
 
   /** @param {Event} [event] */
   async function onsubmit(event) {
     event?.preventDefault();
     if (element.ariaBusy) return;
     element.ariaBusy = "true";
-    const isRetry = open !== null;
-    open ??= { key: newKey(), given: values(element) };
+    const isRetry = pending !== null;
+    pending ??= { key: newKey(), given: values(element) };
     try {
-      await submit(open.given, open.key, element);
-      open = null;
+      await submit(pending.given, pending.key, element);
+      pending = null;
       fill(outcome);
     } catch (failure) {
-      const error = isRetry ? ofRetry(failure) : failure;
-      if (!isUnknown(error)) open = null;
+      const error = isRetry ? retryError(failure) : failure;
+      if (!isUnknownOutcome(error)) pending = null;
       fill(
         outcome,
         problemBox(error, () => onsubmit(), true),
@@ -113,10 +132,17 @@ export function form(fields, buttons, submit) {
   return element;
 }
 
-/** @param {string} label @param {string} [look] */
-export const submit = (label, look = "primary") => h("button", { class: look }, label);
+/**
+ * @param {string} label
+ * @param {string} [className]
+ */
+export const submit = (label, className = "primary") => h("button", { class: className }, label);
 
-/** Opens a dialog that is gone once it is closed. @param {string} title @param {(close: () => void) => Child} content */
+/**
+ * Opens a dialog that is removed from the document when it closes.
+ * @param {string} title
+ * @param {(close: () => void) => Child} content
+ */
 export function dialog(title, content) {
   const element = h("dialog", { "aria-label": title, onclose: () => element.remove() }, h("h2", {}, title));
   element.append(
@@ -130,23 +156,37 @@ export function dialog(title, content) {
   element.showModal();
 }
 
-/** Shows something in a dialog. @param {string} title @param {Child[]} content */
-export const tell = (title, ...content) => dialog(title, (close) => [content, bar(button(t("close"), close))]);
+/**
+ * Shows something in a dialog.
+ * @param {string} title
+ * @param {Child[]} content
+ */
+export const showMessage = (title, ...content) => dialog(title, (close) => [content, bar(button(t("close"), close))]);
 
-/** Asks in a dialog, which closes when the write is done.
- * @param {string} title @param {Child} fields @param {Submit} write @param {Child} confirm The button that says what will happen. */
-export function ask(title, fields, write, confirm = submit(title)) {
+/**
+ * Opens a form in a dialog, which closes when the write succeeds.
+ * @param {string} title
+ * @param {Child} fields
+ * @param {Submit} write
+ * @param {Child} confirm The button that says what will happen.
+ */
+export function formDialog(title, fields, write, confirm = submit(title)) {
   dialog(title, (close) =>
-    form(fields, [confirm, button(t("cancel"), close)], async (given, key, element) => {
-      await write(given, key, element);
+    form(fields, [confirm, button(t("cancel"), close)], async (formData, key, element) => {
+      await write(formData, key, element);
       close();
     }),
   );
 }
 
-/** A button that writes at once. @param {Child} label @param {(key: string) => Promise<unknown>} write @param {string} [look] */
-export function action(label, write, look) {
-  const element = button(label, () => run(newKey()), look);
+/**
+ * Returns a button that sends a write without asking for confirmation.
+ * @param {Child} label
+ * @param {(key: string) => Promise<unknown>} write
+ * @param {string} [className]
+ */
+export function action(label, write, className) {
+  const element = button(label, () => run(newKey()), className);
   /** @param {string} key */
   async function run(key, isRetry = false) {
     if (element.ariaBusy) return;
@@ -154,12 +194,15 @@ export function action(label, write, look) {
     try {
       await write(key);
     } catch (failure) {
-      const error = isRetry ? ofRetry(failure) : failure;
+      const error = isRetry ? retryError(failure) : failure;
       dialog(
         [...element.childNodes].find((part) => part.textContent)?.textContent ?? element.ariaLabel ?? "",
         (close) => {
-          const again = () => (close(), run(isUnknown(error) ? key : newKey(), isUnknown(error)));
-          return [problemBox(error, again, true), bar(button(t("close"), close))];
+          const retry = () => {
+            close();
+            run(isUnknownOutcome(error) ? key : newKey(), isUnknownOutcome(error));
+          };
+          return [problemBox(error, retry, true), bar(button(t("close"), close))];
         },
       );
     } finally {
@@ -169,14 +212,16 @@ export function action(label, write, look) {
   return element;
 }
 
-/** Shows the warnings about a saved file once the page has reloaded.
- * @param {Api["Applied"]} applied */
+/**
+ * Shows the warnings about a saved file once the page has reloaded.
+ * @param {Api["Applied"]} applied
+ */
 export function showWarnings({ warnings }) {
   if (!warnings?.length) return;
   addEventListener(
     "opened",
     () =>
-      tell(
+      showMessage(
         t("saved.warnings"),
         warnings.map((warning) => h("p", { class: "sentence" }, detail(warning))),
       ),

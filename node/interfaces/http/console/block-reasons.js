@@ -16,7 +16,10 @@ export class BlockReasons {
   #isLoading = false;
   #isStale = false;
 
-  /** @param {Page} page @param {import("./painter.js").Painter} painter */
+  /**
+   * @param {Page} page
+   * @param {import("./painter.js").Painter} painter
+   */
   constructor(page, painter) {
     this.page = page;
     this.painter = painter;
@@ -30,7 +33,7 @@ export class BlockReasons {
   /** @param {Api["Kept"]} kept */
   seatsOf({ spans }) {
     return spans.flatMap(({ section, seat, count = 1 }) =>
-      Array.from({ length: count }, (_, at) => this.painter.hall.first[section] + seat + at),
+      Array.from({ length: count }, (_, index) => this.painter.hall.first[section] + seat + index),
     );
   }
 
@@ -39,10 +42,14 @@ export class BlockReasons {
     this.#isStale ||= hasChanged;
     if (this.#isLoading) return;
     while (this.#isStale) {
-      [this.#isLoading, this.#isStale] = [true, false];
+      this.#isLoading = true;
+      this.#isStale = false;
       const blocked = await get(`${this.page.path}/blocked`, this.page.signal).catch(() => null);
       this.#isLoading = false;
-      if (!blocked) return void (this.#isStale = true);
+      if (!blocked) {
+        this.#isStale = true;
+        return;
+      }
       this.all = blocked.purposes;
       this.#bySeat = new Map(this.all.flatMap((kept) => this.seatsOf(kept).map((seat) => [seat, kept])));
       this.painter.repaint();
@@ -63,13 +70,12 @@ export class BlockReasons {
         const [a, b] = [count - 1, count].map((twice) => this.painter.at(hall.first[section] + seat + (twice >> 1)));
         const [x, y] = Math.hypot(a[0] - b[0], a[1] - b[1]) < 2 * step ? [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2] : a;
         const width = Math.min(count, 8) * step;
-        const [letters, fitting] = [[...purpose], Math.floor(width / (size * 0.5))];
+        const letters = [...purpose];
+        const fitting = Math.floor(width / (size * 0.5));
         if (x < 0 || y < 0 || x > canvas.width || y > canvas.height || fitting < 4) continue;
         if (!left--) return;
-        const [text, middle] = [
-          letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose,
-          y + step * 0.35 + size / 2,
-        ];
+        const text = letters.length > fitting ? `${letters.slice(0, fitting - 1).join("")}…` : purpose;
+        const middle = y + step * 0.35 + size / 2;
         // Without the outline, each partial repaint would make the text bolder.
         pen.strokeText(text, x, middle, width);
         pen.fillText(text, x, middle, width);

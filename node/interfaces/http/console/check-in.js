@@ -3,20 +3,28 @@
 import { get, send } from "./api.js";
 import { action, form, submit } from "./ask.js";
 import { badge, callout } from "./components.js";
-import { bar, card, field, fill, h, quiet, select } from "./dom.js";
+import { bar, card, field, fill, h, mutedText, select } from "./dom.js";
 import { detail, seatName, t, time, word } from "./text.js";
 
-/** Tells a number like 12-3-KQFMB from a static or rotating code, and from a name. @param {string} text */
-const kindOf = (text) =>
-  /^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu.test(text.normalize("NFKC"))
-    ? "number"
-    : /^(\S{40,}|\d+-\d+-\d+-\w+\.\d+\.\d+)$/.test(text)
-      ? "code"
-      : "name";
+/**
+ * Distinguishes a number like 12-3-KQFMB from a static or rotating code, and from a name.
+ * @param {string} text
+ */
+function kindOf(text) {
+  const ticketNumber = /^#?\d+[\s\p{Pd}/.]+\d+[\s\p{Pd}/.a-z]{0,10}$/iu;
+  const staticOrRotatingCode = /^(\S{40,}|\d+-\d+-\d+-\w+\.\d+\.\d+)$/;
+  if (ticketNumber.test(text.normalize("NFKC"))) return "number";
+  return staticOrRotatingCode.test(text) ? "code" : "name";
+}
 
-/** @param {Page} page @param {string[]} doors Those of the entry rules. @param {() => unknown} onChange */
+/**
+ * @param {Page} page
+ * @param {string[]} doors Those of the entry rules.
+ * @param {() => unknown} onChange
+ */
 export async function checkInForm({ path, signal, zone }, doors, onChange) {
-  const [verdict, matches] = [h("div", { role: "status", class: "stack" }), h("div")];
+  const verdict = h("div", { role: "status", class: "stack" });
+  const matches = h("div");
   const ticket = h("input", {
     name: "ticket",
     required: true,
@@ -40,28 +48,38 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   /** The text whose matches are listed. */
   let query = "";
 
-  /** @param {string} q @returns {Promise<number>} The number of matches. */
+  /**
+   * @param {string} q
+   * @returns {Promise<number>} The number of matches.
+   */
   async function find(q) {
     query = q;
     const { tickets, has_more } = q
       ? await send("POST", `${path}/gate/search`, { q })
       : { tickets: [], has_more: false };
-    if (q === query)
+    if (q === query) {
       fill(
         matches,
         tickets.length > 0 && h("ul", { class: "rows door-matches" }, tickets.map(row)),
-        has_more && quiet(t("checkin.more")),
+        has_more && mutedText(t("checkin.more")),
       );
+    }
     return tickets.length;
   }
 
   /** A failed search must not hide the result of a scan. */
   function refresh() {
     onChange();
-    return find(query).catch(() => (fill(matches), 0));
+    return find(query).catch(() => {
+      fill(matches);
+      return 0;
+    });
   }
 
-  /** @param {string} id @param {{scan_id: number, gate: string}} scan */
+  /**
+   * @param {string} id
+   * @param {{scan_id: number, gate: string}} scan
+   */
   const undo = (id, scan) =>
     action(
       t("checkin.undo"),
@@ -87,10 +105,10 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
         "div",
         { class: "grow" },
         h("strong", {}, holder || buyer),
-        holder && buyer && holder !== buyer && quiet(t("checkin.buyer", { name: buyer })),
-        quiet(`${seatName(place)} · ${number}`),
+        holder && buyer && holder !== buyer && mutedText(t("checkin.buyer", { name: buyer })),
+        mutedText(`${seatName(place)} · ${number}`),
         last &&
-          quiet(
+          mutedText(
             badge(t(isInside ? "checkin.inside" : "checkin.left"), isInside ? "good" : ""),
             ` ${last.gate} · ${time(last.at_ms, zone)}`,
           ),
@@ -102,11 +120,16 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     );
   }
 
-  /** @param {string} text @param {boolean} exit @param {string} key */
+  /**
+   * @param {string} text
+   * @param {boolean} exit
+   * @param {string} key
+   */
   async function redeem(text, exit, key) {
     localStorage.setItem("onsale-gate", gate.value);
     fill(verdict);
-    const [kind, scan] = [kindOf(text), { gate: gate.value, scan_id: parseInt(key.slice(-12), 16) }];
+    const kind = kindOf(text);
+    const scan = { gate: gate.value, scan_id: parseInt(key.slice(-12), 16) };
     const {
       passes,
       reason,
@@ -158,15 +181,16 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
   const search = action(
     t("checkin.find"),
     async () => {
-      if (ticket.reportValidity())
+      if (ticket.reportValidity()) {
         fill(verdict, !(await find(ticket.value.trim())) && callout("warn", t("checkin.nobody")));
+      }
     },
     "large",
   );
-  const scanning = form(fields, [submit(t("gate.admit"), "primary large"), search], (given, key) => {
-    const text = given.ticket.trim();
+  const scanning = form(fields, [submit(t("gate.admit"), "primary large"), search], (formData, key) => {
+    const text = formData.ticket.trim();
     query = kindOf(text) === "name" ? text : "";
-    return redeem(text, given.way === "out", key);
+    return redeem(text, formData.way === "out", key);
   });
   return card(null, scanning, verdict, matches);
 }

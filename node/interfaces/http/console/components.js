@@ -1,6 +1,6 @@
 // The components that pages share. Their styles are in console.css.
 
-import { bar, button, fill, h, quiet } from "./dom.js";
+import { bar, button, fill, h, mutedText } from "./dom.js";
 import { icon } from "./icons.js";
 import { t, time, word } from "./text.js";
 
@@ -9,7 +9,11 @@ const TONE_ICONS = { good: "check", warn: "alert", bad: "alert" };
 /** @type {Record<string, string>} */
 const PHASE_TONES = { open: "good", paused: "warn", cancelled: "bad", frozen: "bad" };
 
-/** A card with a header row. @param {{title: Child, icon?: string, hint?: Child, actions?: Child}} head @param {Child[]} children */
+/**
+ * A card with a header row.
+ * @param {{title: Child, icon?: string, hint?: Child, actions?: Child}} head
+ * @param {Child[]} children
+ */
 export const panel = (head, ...children) =>
   h(
     "section",
@@ -18,27 +22,39 @@ export const panel = (head, ...children) =>
       "div",
       { class: "card-head" },
       head.icon && h("span", { class: "emblem" }, icon(head.icon)),
-      h("div", { class: "grow" }, h("h2", {}, head.title), head.hint && quiet(head.hint)),
+      h("div", { class: "grow" }, h("h2", {}, head.title), head.hint && mutedText(head.hint)),
       head.actions && bar(head.actions),
     ),
     children,
   );
 
-/** Stands in for a list without entries. @param {string} name The icon. @param {Child} title @param {Child} [text] @param {Child[]} buttons */
+/**
+ * Stands in for a list without entries.
+ * @param {string} name The icon.
+ * @param {Child} title
+ * @param {Child} [text]
+ * @param {Child[]} buttons
+ */
 export const empty = (name, title, text, ...buttons) =>
   h(
     "div",
     { class: "empty" },
     h("span", { class: "emblem" }, icon(name)),
     h("strong", {}, title),
-    text && quiet(text),
+    text && mutedText(text),
     bar(buttons),
   );
 
-/** @param {Child} text @param {string} tone good, warn, bad or info. */
+/**
+ * @param {Child} text
+ * @param {string} tone good, warn, bad or info.
+ */
 export const badge = (text, tone = "") => h("span", { class: `badge ${tone}` }, text);
 
-/** @param {string} tone good, warn, bad or info. @param {Child[]} children */
+/**
+ * @param {string} tone good, warn, bad or info.
+ * @param {Child[]} children
+ */
 export const callout = (tone, ...children) =>
   h("div", { class: `callout ${tone}` }, icon(TONE_ICONS[tone] ?? "info"), h("div", {}, children));
 
@@ -54,7 +70,11 @@ export const eventBadges = ({ phase, test_mode, draft, sold_out }) =>
     draft && badge(t("event.draft")),
   );
 
-/** @param {string} name The icon. @param {string} label @param {(event: Event) => unknown} onclick */
+/**
+ * @param {string} name The icon.
+ * @param {string} label
+ * @param {(event: Event) => unknown} onclick
+ */
 export const iconButton = (name, label, onclick) =>
   h("button", { type: "button", class: "ghost square", "aria-label": label, title: label, onclick }, icon(name));
 
@@ -73,7 +93,10 @@ export const stats = (tiles) =>
     ),
   );
 
-/** Shows a person's initials. @param {string} name */
+/**
+ * Shows a person's initials.
+ * @param {string} name
+ */
 export const avatar = (name) =>
   h(
     "span",
@@ -85,7 +108,11 @@ export const avatar = (name) =>
       .join("") ?? icon("user"),
   );
 
-/** Decorates a row with its month and day. @param {string | null | undefined} at @param {string} zone */
+/**
+ * Decorates a row with its month and day.
+ * @param {string | null | undefined} at
+ * @param {string} zone
+ */
 export const dateTile = (at, zone) =>
   h(
     "span",
@@ -95,31 +122,41 @@ export const dateTile = (at, zone) =>
       : icon("calendar"),
   );
 
-/** @param {string} look @param {string} label @param {(Child | true)[][]} links The text and address of each link, and whether it is current. */
-const navigation = (look, label, links) =>
+/**
+ * @param {string} className
+ * @param {string} label
+ * @param {(Child | true)[][]} links The text and address of each link, and whether it is current.
+ */
+const navigation = (className, label, links) =>
   h(
     "nav",
-    { class: look, "aria-label": label },
+    { class: className, "aria-label": label },
     links.map(([text, href, isCurrent]) =>
       h("a", { href, "aria-current": isCurrent ? "page" : null }, /** @type {Child} */ (text)),
     ),
   );
 
-/** @param {string} label @param {(Child | true)[][]} links */
+/**
+ * @param {string} label
+ * @param {(Child | true)[][]} links
+ */
 export const chips = (label, links) => navigation("chips", label, links);
 
-/** A row of tabs. If they do not fit, it scrolls and shows an arrow on each side that has more.
- * @param {string} label @param {(Child | true)[][]} links */
+/**
+ * A row of tabs. If they do not fit, it scrolls and shows an arrow on each side that has more.
+ * @param {string} label
+ * @param {(Child | true)[][]} links
+ */
 export function tabs(label, links) {
   const row = navigation("tabs", label, links);
   // The arrows are for pointers only: keyboard focus scrolls the row by itself.
-  const [left, right] = ["left", "right"].map((side, at) =>
+  const [left, right] = ["left", "right"].map((side, index) =>
     h(
       "span",
       {
         class: `tabs-more ${side}`,
         hidden: true,
-        onclick: () => row.scrollBy({ left: row.clientWidth * (at ? 0.6 : -0.6), behavior: "smooth" }),
+        onclick: () => row.scrollBy({ left: row.clientWidth * (index ? 0.6 : -0.6), behavior: "smooth" }),
       },
       icon(side),
     ),
@@ -137,12 +174,21 @@ export function tabs(label, links) {
   return h("div", { class: "tab-row" }, row, left, right);
 }
 
-/** @param {string} name @param {unknown} value @param {unknown} chosen */
+/**
+ * @param {string} name
+ * @param {unknown} value
+ * @param {unknown} chosen
+ */
 const radio = (name, value, chosen) =>
   h("input", { type: "radio", name, value, checked: String(value) === String(chosen) });
 
-/** Radio buttons as cards.
- * @param {string} legend @param {string} name @param {{value: string | number, label: Child, hint?: Child, icon?: string}[]} options @param {unknown} [chosen] */
+/**
+ * Radio buttons as cards.
+ * @param {string} legend
+ * @param {string} name
+ * @param {{value: string | number, label: Child, hint?: Child, icon?: string}[]} options
+ * @param {unknown} [chosen]
+ */
 export const choices = (legend, name, options, chosen) =>
   h(
     "fieldset",
@@ -163,7 +209,13 @@ export const choices = (legend, name, options, chosen) =>
     ),
   );
 
-/** Radio buttons as one switch. @param {string} legend @param {string} name @param {Child[][]} options Value and label. @param {unknown} [chosen] */
+/**
+ * Radio buttons as one switch.
+ * @param {string} legend
+ * @param {string} name
+ * @param {Child[][]} options Value and label.
+ * @param {unknown} [chosen]
+ */
 export const segmented = (legend, name, options, chosen) =>
   h(
     "fieldset",
@@ -176,10 +228,17 @@ export const segmented = (legend, name, options, chosen) =>
     ),
   );
 
-/** Shows a unit inside a field. @param {Element} control @param {Child} unit */
+/**
+ * Shows a unit inside a field.
+ * @param {Element} control
+ * @param {Child} unit
+ */
 export const affix = (control, unit) => h("div", { class: "affix" }, control, h("span", {}, unit));
 
-/** Shows a link or a secret with a button that copies it. @param {string} text */
+/**
+ * Shows a link or a secret with a button that copies it.
+ * @param {string} text
+ */
 export function copyable(text) {
   const shown = h("code", { class: "secret grow" }, text);
   async function copy() {
@@ -196,7 +255,11 @@ export function copyable(text) {
   return bar(shown, control);
 }
 
-/** Downloads a file that was made in the browser. @param {string} name @param {Blob} content */
+/**
+ * Downloads a file that was made in the browser.
+ * @param {string} name
+ * @param {Blob} content
+ */
 export function saveFile(name, content) {
   const href = URL.createObjectURL(content);
   h("a", { href, download: name }).click();

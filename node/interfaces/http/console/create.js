@@ -1,31 +1,39 @@
-// Creates an event: the sample, a copy, or one from a form. Each takes a few calls under keys made from one, so a retry
-// continues where it stopped.
+// Creates an event: the sample, a copy, or one from a form. Each takes several calls, whose idempotency keys derive
+// from one key, so a retry continues where it stopped.
 
 import { get, getUnless, now, send, stepKey, url, withQuery } from "./api.js";
-import { action, ask, isUnknown, ofRetry, problemBox, tell } from "./ask.js";
-import { check, field, h, input, link, quiet, select } from "./dom.js";
+import { action, formDialog, isUnknownOutcome, problemBox, retryError, showMessage } from "./ask.js";
+import { check, field, h, input, link, mutedText, select } from "./dom.js";
 import { BLOCKED, Hall } from "./hall.js";
 import { icon } from "./icons.js";
-import { clockAt, momentOf, ownZone, t } from "./text.js";
+import { browserZone, t, toLocalTime, toTimestamp } from "./text.js";
 
-/** @typedef {(path: Http.EventPath, nextKey: () => string) => Promise<unknown>} Steps The calls that set up a new event. */
+/**
+ * @typedef {(path: Http.EventPath, nextKey: () => string) => Promise<unknown>} Steps The calls that set up a new
+ *   event.
+ */
 
-/** Sets a new event up, and opens one of its pages. A step that is refused leaves the event there, and says so.
- * @param {Api["EventSummary"]} event @param {string} key @param {string} page The address after the event's, or a whole one.
- * @param {Steps} steps */
+/**
+ * Sets a new event up, and opens one of its pages. If a step is rejected, the event remains and a dialog reports the
+ * error.
+ * @param {Api["EventSummary"]} event
+ * @param {string} key
+ * @param {string} page The address after the event's, or a whole one.
+ * @param {Steps} steps
+ */
 export async function setUp({ event_id, plan_warnings }, key, page, steps) {
   let number = 0;
   try {
     await steps(`/v1/events/${event_id}`, () => stepKey(key, ++number));
   } catch (error) {
-    if (isUnknown(ofRetry(error))) throw ofRetry(error);
-    addEventListener("opened", () => tell(t("create.partly"), problemBox(error, null)), { once: true });
+    if (isUnknownOutcome(retryError(error))) throw retryError(error);
+    addEventListener("opened", () => showMessage(t("create.partly"), problemBox(error, null)), { once: true });
   }
   if (plan_warnings?.length) {
     addEventListener(
       "opened",
       () =>
-        tell(
+        showMessage(
           t("create.warnings"),
           plan_warnings.map((warning) => h("p", {}, warning)),
         ),
@@ -40,15 +48,15 @@ async function sample(key) {
   const [plan, prices] = await Promise.all(
     ["plan.json", "prices.toml"].map(async (name) => (await fetch(url(`/console/sample/${name}`))).text()),
   );
-  const starts_at = momentOf(`${clockAt(now() + 30 * 86400000, ownZone).slice(0, 10)}T19:30`, ownZone);
-  const about = { name: t("sample.name"), venue: t("sample.venue"), starts_at, test_mode: true };
+  const starts_at = toTimestamp(`${toLocalTime(now() + 30 * 86400000, browserZone).slice(0, 10)}T19:30`, browserZone);
+  const details = { name: t("sample.name"), venue: t("sample.venue"), starts_at, test_mode: true };
   await setUp(
-    await send("POST", withQuery("/v1/events", about), plan, key),
+    await send("POST", withQuery("/v1/events", details), plan, key),
     key,
     "/sell?best=2",
     async (path, nextKey) => {
       await send("PUT", `${path}/prices`, prices, nextKey());
-      await send("PUT", `${path}/listing`, { kind: "theatre", zone: ownZone }, nextKey());
+      await send("PUT", `${path}/listing`, { kind: "theatre", zone: browserZone }, nextKey());
       await send("POST", `${path}/open`, undefined, nextKey());
     },
   );
@@ -67,14 +75,20 @@ export function zoneField(chosen) {
   );
 }
 
-/** The name to which the keys of an event's staff are bound. Callers who are bound themselves have no choice.
- * @param {Api["Session"]} session @param {string} [value] */
+/**
+ * Returns the field for the event's organiser, unless the session already belongs to one.
+ * @param {Api["Session"]} session
+ * @param {string} [value]
+ */
 export const organiserField = ({ organiser }, value) =>
   !organiser && input(t("event.organiser"), "organiser", { maxlength: 200, value }, t("event.organiser.hint"));
 
-/** The ways to begin on an empty server. */
+/** Returns the buttons for getting started on an empty server. */
 export function starts() {
-  /** @param {string} name @param {string} symbol */
+  /**
+   * @param {string} name
+   * @param {string} symbol
+   */
   const label = (name, symbol) => [
     icon(symbol),
     h("strong", {}, t(`start.${name}`)),
@@ -89,11 +103,19 @@ export function starts() {
   );
 }
 
-/** @param {Child} label @param {string} look */
-export const sampleButton = (label, look) => action(label, sample, look);
+/**
+ * @param {Child} label
+ * @param {string} className
+ */
+export const sampleButton = (label, className) => action(label, sample, className);
 
-/** Blocks in a copy what is blocked in its original, with the purposes. @param {Http.EventPath} from @param {Http.EventPath} path The copy. @param {() => string} nextKey */
-async function blockAlike(from, path, nextKey) {
+/**
+ * Copies the blocked seats of an event, with their reasons.
+ * @param {Http.EventPath} from
+ * @param {Http.EventPath} path The copy.
+ * @param {() => string} nextKey
+ */
+async function copyBlockedSeats(from, path, nextKey) {
   const [{ purposes, including_sold }, layout, snapshot] = await Promise.all([
     get(`${from}/blocked`),
     get(`${from}/layout?form=positions`),
@@ -103,16 +125,23 @@ async function blockAlike(from, path, nextKey) {
   hall.take(snapshot);
   for (const { purpose, spans } of including_sold ?? purposes) {
     await send("POST", `${path}/block`, { purpose, seats: spans }, nextKey());
-    for (const { section, seat, count } of spans)
+    for (const { section, seat, count } of spans) {
       hall.state.fill(0, hall.first[section] + seat, hall.first[section] + seat + count);
+    }
   }
   const seats = [...hall.state].flatMap((state, seat) => (state === BLOCKED ? [hall.locate(seat)] : []));
   if (seats.length) await send("POST", `${path}/block`, { seats }, nextKey());
 }
 
-/** Makes an event with the same plan, rules, prices, blocked seats and listing, as a draft.
- * @param {Page} page @param {Omit<Api["CreateEventInput"], "plan">} changes @param {string} key @param {string} to @param {Steps} more */
-async function copied({ event, path: from, listing }, changes, key, to, more) {
+/**
+ * Makes an event with the same plan, rules, prices, blocked seats and listing, as a draft.
+ * @param {Page} page
+ * @param {Omit<Api["CreateEventInput"], "plan">} changes
+ * @param {string} key
+ * @param {string} to
+ * @param {Steps} more
+ */
+async function copyEvent({ event, path: from, listing }, changes, key, to, more) {
   const [plan, prices] = await Promise.all([get(`${from}/plan`), getUnless("NO_PRICES", `${from}/prices`)]);
   const { venue, address, organiser, rules, starts_at } = event;
   await setUp(
@@ -122,7 +151,7 @@ async function copied({ event, path: from, listing }, changes, key, to, more) {
     async (path, nextKey) => {
       await send("PUT", `${path}/listing`, { ...listing, draft: true }, nextKey());
       if (prices) await send("PUT", `${path}/prices`, prices.file, nextKey());
-      await blockAlike(from, path, nextKey);
+      await copyBlockedSeats(from, path, nextKey);
       await more(path, nextKey);
     },
   );
@@ -134,27 +163,38 @@ export function copy(page) {
     input(t("event.name"), "name", { required: true, value: page.event.name }),
     input(t("event.start"), "start", { type: "datetime-local", required: true }, page.zone),
     check(t("create.test"), "test", false),
-    quiet(t("copy.hint")),
+    mutedText(t("copy.hint")),
   ];
   const { ends_at, sale_closes_at } = page.event;
-  ask(t("copy"), fields, ({ name, start, test }, key) => {
-    const starts_at = momentOf(start, page.zone);
-    return copied(page, { name, ends_at, sale_closes_at, test_mode: Boolean(test) }, key, "", async (path, nextKey) => {
-      const { source } = await get(`${page.path}/policy`);
-      if (page.event.note) await send("PUT", `${path}/note`, { note: page.event.note }, nextKey());
-      if (source) await send("PUT", `${path}/policy`, source, nextKey());
-      // The date comes last, so that the end and the entry rules move with it.
-      await send("PATCH", path, { starts_at }, nextKey());
-    });
+  formDialog(t("copy"), fields, ({ name, start, test }, key) => {
+    const starts_at = toTimestamp(start, page.zone);
+    return copyEvent(
+      page,
+      { name, ends_at, sale_closes_at, test_mode: Boolean(test) },
+      key,
+      "",
+      async (path, nextKey) => {
+        const { source } = await get(`${page.path}/policy`);
+        if (page.event.note) await send("PUT", `${path}/note`, { note: page.event.note }, nextKey());
+        if (source) await send("PUT", `${path}/policy`, source, nextKey());
+        // The date comes last, so that the end and the entry rules move with it.
+        await send("PATCH", path, { starts_at }, nextKey());
+      },
+    );
   });
 }
 
-/** A waiting room is armed before its sale opens, so the visitors come to a copy in test mode. @param {Page} page @param {string} [look] */
-export const rehearse = (page, look) =>
+/**
+ * Returns the button that rehearses an on-sale. It uses a copy in test mode, because a waiting room must be enabled
+ * before its sale opens.
+ * @param {Page} page
+ * @param {string} [className]
+ */
+export const rehearse = (page, className) =>
   action(
     t("rehearse"),
     (key) =>
-      copied(
+      copyEvent(
         page,
         { name: t("rehearse.name", { name: page.event.name.slice(0, 180) }), test_mode: true },
         key,
@@ -166,5 +206,5 @@ export const rehearse = (page, look) =>
           await send("POST", `${path}/rehearsal`, { visitors: 500 }, nextKey());
         },
       ),
-    look,
+    className,
   );

@@ -8,10 +8,16 @@ export const MESSAGE_IDS = { "x-onsale-message-ids": "1" };
 /** @type {Map<string, Message>} The messages received so far, by their English text. */
 const messages = new Map();
 
-/** @param {string} template @param {(name: string) => string} argument */
+/**
+ * @param {string} template
+ * @param {(name: string) => string} argument
+ */
 const fill = (template, argument) => template.replace(/\{(\w+)\}/g, (_, name) => argument(name));
 
-/** Parses a response, and keeps its message IDs for `translate`. @param {Response} response */
+/**
+ * Parses a response, and keeps its message IDs for `translate`.
+ * @param {Response} response
+ */
 export async function readJson(response) {
   const body = await response.json();
   for (const message of body?.message_ids ?? []) messages.set(message.text, message);
@@ -21,7 +27,9 @@ export async function readJson(response) {
 
 /**
  * Returns an English sentence as if the node had sent it. The door page decides without the node when it is offline.
- * @param {string} id @param {string} template @param {Record<string, string>} values
+ * @param {string} id
+ * @param {string} template
+ * @param {Record<string, string>} values
  */
 export function sentence(id, template, values = {}) {
   const text = fill(template, (name) => values[name]);
@@ -31,7 +39,9 @@ export function sentence(id, template, values = {}) {
 
 /**
  * Returns the translation of a sentence, or the sentence itself if there is none.
- * @param {string} text @param {Record<string, string>} texts @returns {string}
+ * @param {string} text
+ * @param {Record<string, string>} texts
+ * @returns {string}
  */
 export function translate(text, texts) {
   const message = messages.get(text);

@@ -3,11 +3,14 @@
 import { badge, dateTile, eventBadges } from "./components.js";
 import { h, link, meter } from "./dom.js";
 import { icon } from "./icons.js";
-import { dated, days, inLanguage, moment, money, number, t, time } from "./text.js";
+import { days, inLanguage, money, nameWithDate, number, t, time, timeElement } from "./text.js";
 
 /** @typedef {Api["CatalogueEvent"]} Listed */
 
-/** Groups the performances of each series at the position of its first. @param {Listed[]} events */
+/**
+ * Groups the performances of each series at the position of its first.
+ * @param {Listed[]} events
+ */
 export function bySeries(events) {
   /** @type {Map<string, Listed[]>} */
   const groups = new Map();
@@ -51,8 +54,9 @@ function status(events) {
     test_mode: events.some(({ test_mode }) => test_mode),
     draft: events.every(({ listing }) => listing.draft),
   });
-  if (open.length > 0 && open.length < events.length)
+  if (open.length > 0 && open.length < events.length) {
     badges.firstChild?.replaceWith(badge(t("catalogue.open", { count: open.length }), "dot good"));
+  }
   return h(
     "div",
     { class: "event-status" },
@@ -76,10 +80,10 @@ function row(events) {
         t("catalogue.dates", { count: events.length }),
         starts.length > 0 && ` · ${days(Math.min(...starts), Math.max(...starts), time_zone)}`,
       ]
-    : moment(starts_at, time_zone);
+    : timeElement(starts_at, time_zone);
   const target = isSeries
     ? link(title, `#/series/${event_id}`)
-    : h("a", { href: `#/events/${event_id}`, title: dated(title, starts_at) }, title);
+    : h("a", { href: `#/events/${event_id}`, title: nameWithDate(title, starts_at) }, title);
   return h(
     "li",
     {},
@@ -96,5 +100,8 @@ function row(events) {
   );
 }
 
-/** @param {Listed[][]} groups The events of each row. @param {string} label */
+/**
+ * @param {Listed[][]} groups The events of each row.
+ * @param {string} label
+ */
 export const eventList = (groups, label) => h("ul", { class: "event-list", "aria-label": label }, groups.map(row));

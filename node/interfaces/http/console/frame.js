@@ -1,4 +1,5 @@
-// What surrounds a page: the sidebar, which is a menu on a phone, the page's heading, and the choice of language and theme.
+// What surrounds a page: the sidebar, which is a menu on a phone, the page's heading, and the choice of language and
+// theme.
 
 import { withQuery } from "./api.js";
 import { action } from "./ask.js";
@@ -13,7 +14,9 @@ import { language, t, word } from "./text.js";
 const menuButton = iconButton("menu", t("nav.menu"), () => showMenu(menuButton.ariaExpanded !== "true"));
 
 /** @param {boolean} isOpen */
-const showMenu = (isOpen) => void (menuButton.ariaExpanded = String(isOpen));
+const showMenu = (isOpen) => {
+  menuButton.ariaExpanded = String(isOpen);
+};
 
 export function applyTheme() {
   document.documentElement.dataset.theme = localStorage.getItem("onsale-theme") ?? "system";
@@ -22,13 +25,21 @@ export function applyTheme() {
 
 /** @param {Child} [more] */
 export function preferences(more) {
-  /** @param {string} name @param {string[][]} options @param {string} chosen @param {() => void} changed */
+  /**
+   * @param {string} name
+   * @param {string[][]} options
+   * @param {string} chosen
+   * @param {() => void} changed
+   */
   const setting = (name, options, chosen, changed) => {
     const choice = select(
       {
         "aria-label": t(name),
         title: t(name),
-        onchange: () => (localStorage.setItem(`onsale-${name}`, choice.value), changed()),
+        onchange: () => {
+          localStorage.setItem(`onsale-${name}`, choice.value);
+          changed();
+        },
       },
       options,
       chosen,
@@ -65,7 +76,11 @@ function searchForm(may) {
   return h("form", { role: "search", onsubmit }, box);
 }
 
-/** @param {Api["Session"]} session @param {Page["may"]} may @param {() => Promise<unknown>} signOut */
+/**
+ * @param {Api["Session"]} session
+ * @param {Page["may"]} may
+ * @param {() => Promise<unknown>} signOut
+ */
 export function sidebar(session, may, signOut) {
   const groups = [undefined, "manage", "system"].map((group) => {
     const links = PAGES.filter((page) => page.icon && page.group === group && may(page.right)).map((page) =>
@@ -81,7 +96,11 @@ export function sidebar(session, may, signOut) {
   const name = session.name || session.key_id;
   const roles = (session.roles ?? [session.role]).map((role) => word("role", role)).join(" · ");
   /** @param {KeyboardEvent} event */
-  const onkeydown = (event) => event.key === "Escape" && (showMenu(false), menuButton.focus());
+  const onkeydown = (event) => {
+    if (event.key !== "Escape") return;
+    showMenu(false);
+    menuButton.focus();
+  };
   return h(
     "header",
     { class: "sidebar", onkeydown },
@@ -111,10 +130,14 @@ export function sidebar(session, may, signOut) {
   );
 }
 
-/** Highlights an entry of the sidebar, and closes the phone's menu. @param {string} part */
+/**
+ * Highlights an entry of the sidebar, and closes the phone's menu.
+ * @param {string} part
+ */
 export function markCurrent(part) {
-  for (const entry of document.querySelectorAll(".sidebar nav a"))
+  for (const entry of document.querySelectorAll(".sidebar nav a")) {
     entry.ariaCurrent = entry.getAttribute("href") === `#/${part}` ? "page" : null;
+  }
   showMenu(false);
 }
 

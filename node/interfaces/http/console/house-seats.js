@@ -1,9 +1,9 @@
 // House seats: blocking and releasing them in one performance or a whole series, and their list by reason.
 
 import { get, send } from "./api.js";
-import { action, ask, notify, problemBox, tell } from "./ask.js";
+import { action, formDialog, notify, problemBox, showMessage } from "./ask.js";
 import { iconButton, panel } from "./components.js";
-import { bar, button, check, fill, h, input, quiet, refill } from "./dom.js";
+import { bar, button, check, fill, h, input, mutedText, refill } from "./dom.js";
 import { BLOCKED, FREE } from "./hall.js";
 import { icon } from "./icons.js";
 import { t, time } from "./text.js";
@@ -12,25 +12,39 @@ import { t, time } from "./text.js";
 
 const NAMES_SHOWN = 3;
 
-/** Asks, then sends the same request to this performance and, if wanted, to the rest of its series.
- * @param {Page} page @param {SeatMap} map @param {string} title @param {Child} fields @param {"block" | "unblock"} verb
- * @param {(given: Record<string, string>) => Api["SeatListInput"]} body @param {() => void} [done] */
+/**
+ * Asks, then sends the same request to this performance and, if wanted, to the rest of its series.
+ * @param {Page} page
+ * @param {SeatMap} map
+ * @param {string} title
+ * @param {Child} fields
+ * @param {"block" | "unblock"} verb
+ * @param {(given: Record<string, string>) => Api["SeatListInput"]} body
+ * @param {() => void} [done]
+ */
 function askFor({ event, path, zone }, map, title, fields, verb, body, done, isForAll = verb === "block") {
-  ask(title, [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)], async (given, key) => {
-    const series = given.series ? (await get(`${path}/series`)).events : [];
-    await send("POST", `${path}/${verb}`, body(given), key);
-    /** @type {Child[]} */
-    const failures = [];
-    for (const other of series.filter(({ event_id, state }) => event_id !== event.event_id && state === "opened")) {
-      await send("POST", `/v1/events/${other.event_id}/${verb}`, body(given), key).catch((error) =>
-        failures.push(h("h3", {}, other.starts_at ? time(other.starts_at, zone) : other.name), problemBox(error, null)),
-      );
-    }
-    done?.();
-    map.reasons.refresh();
-    if (failures.length) tell(t("house.partly"), quiet(t("house.partly.hint")), failures);
-    else notify(t("done"));
-  });
+  formDialog(
+    title,
+    [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)],
+    async (formData, key) => {
+      const series = formData.series ? (await get(`${path}/series`)).events : [];
+      await send("POST", `${path}/${verb}`, body(formData), key);
+      /** @type {Child[]} */
+      const failures = [];
+      for (const other of series.filter(({ event_id, state }) => event_id !== event.event_id && state === "opened")) {
+        await send("POST", `/v1/events/${other.event_id}/${verb}`, body(formData), key).catch((error) =>
+          failures.push(
+            h("h3", {}, other.starts_at ? time(other.starts_at, zone) : other.name),
+            problemBox(error, null),
+          ),
+        );
+      }
+      done?.();
+      map.reasons.refresh();
+      if (failures.length) showMessage(t("house.partly"), mutedText(t("house.partly.hint")), failures);
+      else notify(t("done"));
+    },
+  );
 }
 
 /** @param {SeatMap} map */
@@ -46,10 +60,14 @@ const reasonField = ({ reasons }) => [
     { id: "house-reasons" },
     reasons.all.filter((kept) => kept.house_seats).map(({ purpose }) => h("option", { value: purpose })),
   ),
-  quiet(t("house.hint")),
+  mutedText(t("house.hint")),
 ];
 
-/** Selects seats on the map, and offers to block or release them. @param {Page} page @param {SeatMap} map */
+/**
+ * Selects seats on the map, and offers to block or release them.
+ * @param {Page} page
+ * @param {SeatMap} map
+ */
 export function blocking(page, map) {
   const {
     hall,
@@ -57,9 +75,11 @@ export function blocking(page, map) {
     painter: { chosen },
   } = map;
   const element = h("div", { class: "bar house-actions" });
-  let [last, isRange] = [-1, false];
-  for (const name of /** @type {const} */ (["pointerdown", "keydown"]))
+  let last = -1;
+  let isRange = false;
+  for (const name of /** @type {const} */ (["pointerdown", "keydown"])) {
     painter.canvas.addEventListener(name, (event) => (isRange = event.shiftKey), true);
+  }
 
   function clear() {
     chosen.clear();
@@ -93,7 +113,7 @@ export function blocking(page, map) {
         ),
       chosen.size > 0
         ? button(t("block.none"), clear)
-        : quiet(t("block.hint"), " ", h("span", { class: "house-range" }, t("house.range"))),
+        : mutedText(t("block.hint"), " ", h("span", { class: "house-range" }, t("house.range"))),
     );
     painter.repaint();
   }
@@ -102,8 +122,9 @@ export function blocking(page, map) {
   function pick(seat) {
     const from = isRange && chosen.has(last) ? last : seat;
     if (!chosen.delete(seat)) {
-      for (let at = Math.min(from, seat); at <= Math.max(from, seat); at++)
+      for (let at = Math.min(from, seat); at <= Math.max(from, seat); at++) {
         if ([FREE, BLOCKED].includes(hall.state[at])) chosen.add(at);
+      }
     }
     last = seat;
     show();
@@ -113,8 +134,12 @@ export function blocking(page, map) {
   return { element, pick };
 }
 
-/** Lists the blocked seats by reason, and keeps the list current.
- * @param {SeatMap} map @param {(kept: Api["Kept"]) => Child} actions @param {(rows: Child) => Child} around Gets null if there are none. */
+/**
+ * Lists the blocked seats by reason, and keeps the list current.
+ * @param {SeatMap} map
+ * @param {(kept: Api["Kept"]) => Child} actions
+ * @param {(rows: Child) => Child} around Gets null if there are none.
+ */
 function list({ reasons, painter }, actions, around) {
   const element = h("div", { class: "house-seats" });
   /** @param {Api["Kept"]} kept */
@@ -150,7 +175,10 @@ function list({ reasons, painter }, actions, around) {
   return element;
 }
 
-/** Splits a list such as `Stalls/A/1, 3; Circle, Row B, Seats 1–4` into the API's names. @param {string} text */
+/**
+ * Splits a list such as `Stalls/A/1, 3; Circle, Row B, Seats 1–4` into the API's names.
+ * @param {string} text
+ */
 function seatNames(text) {
   let row = "";
   const slashed = text.replace(/(?<=[^/\s,])[,\s]+row\s+([^\s,;/]+)(?:[,\s]+seats?\s+|(?=\s*(?:[,;]|$)))/gi, "/$1/");
@@ -165,7 +193,11 @@ function seatNames(text) {
     });
 }
 
-/** The panel on an event's overview. @param {Page} page @param {SeatMap} map */
+/**
+ * The panel on an event's overview.
+ * @param {Page} page
+ * @param {SeatMap} map
+ */
 export function houseSeats(page, map) {
   const mayManage = page.may("events:manage");
   /** @param {Api["Kept"]} kept */
@@ -175,7 +207,7 @@ export function houseSeats(page, map) {
         page,
         map,
         t("unblock", { count: seats }),
-        quiet(t("house.release.hint", { reason: purpose })),
+        mutedText(t("house.release.hint", { reason: purpose })),
         "unblock",
         () => ({ purpose }),
       );
@@ -196,13 +228,17 @@ export function houseSeats(page, map) {
   const fromFile = async () => (await import("./imports/dialog.js")).importDialog(page, "house-seats");
   return panel(
     { title: t("house.title"), icon: "lock", hint: t("house.hint") },
-    list(map, release, (rows) => rows ?? quiet(t("house.none"))),
+    list(map, release, (rows) => rows ?? mutedText(t("house.none"))),
     mayManage &&
       bar(button(t("block.named"), byName, "small"), button([icon("sheet"), t("house.import")], fromFile, "small")),
   );
 }
 
-/** The list at the counter. @param {SeatMap} map @param {(kept: Api["Kept"]) => void} add Puts the next seat in the cart. */
+/**
+ * The list at the counter.
+ * @param {SeatMap} map
+ * @param {(kept: Api["Kept"]) => void} add Puts the next seat in the cart.
+ */
 export const houseSeatsForSale = (map, add) =>
   list(
     map,

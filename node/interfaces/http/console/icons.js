@@ -2,15 +2,24 @@
 
 import { svg } from "./dom.js";
 
-/** @param {number} x @param {number} y @param {number} r */
+/**
+ * @param {number} x
+ * @param {number} y
+ * @param {number} r
+ */
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 
-/** @param {number} x @param {number} y @param {number} width @param {number} height */
+/**
+ * @param {number} x
+ * @param {number} y
+ * @param {number} width
+ * @param {number} height
+ */
 const box = (x, y, width, height) =>
   `M${x + 2} ${y}h${width - 4}q2 0 2 2v${height - 4}q0 2-2 2h${4 - width}q-2 0-2-2v${4 - height}q0-2 2-2z`;
 
 /** @param {number[]} places The x and y of each dot. */
-const dots = (...places) => places.map((x, at) => (at % 2 ? "" : circle(x, places[at + 1], 0.9))).join("");
+const dots = (...places) => places.map((x, index) => (index % 2 ? "" : circle(x, places[index + 1], 0.9))).join("");
 
 const RING = circle(12, 12, 9);
 
@@ -82,6 +91,9 @@ const PATHS = {
   wheelchair: `${circle(10.5, 4, 1.3)}M10.5 7.5V14H17l2.5 5.5M10.5 10.3H16M7 10.7a5.3 5.3 0 1 0 7.5 7`,
 };
 
-/** Returns a decorative icon. @param {string} name An icon's name, or the data of a path. */
+/**
+ * Returns a decorative icon.
+ * @param {string} name An icon's name, or the data of a path.
+ */
 export const icon = (name) =>
   svg("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, svg("path", { d: PATHS[name] ?? name }));

@@ -1,13 +1,13 @@
-// The tab's one stream of live data. It resumes where it broke off, and greys the figures while nothing is heard.
+// The tab's one stream of live data. It resumes after an interruption, and greys out the page's data while it is stale.
 
 import { get, url, withQuery } from "./api.js";
 import { fill, h } from "./dom.js";
-import { ownZone, t, time } from "./text.js";
+import { browserZone, t, time } from "./text.js";
 
-/** A beat comes every second. */
+/** The node sends a heartbeat every second. */
 const STALE_MS = 2500;
 const GIVE_UP_MS = 6000;
-/** A browser has six connections to a host, so a hidden tab gives its own back. */
+/** A browser has six connections to a host, so a hidden tab closes its stream. */
 const HIDDEN_MS = 30000;
 
 export const staleNotice = h("p", { class: "stale-notice", role: "status" });
@@ -19,22 +19,26 @@ let current;
 function showStale(since) {
   if (document.body.classList.contains("stale") === (since !== null)) return;
   document.body.classList.toggle("stale", since !== null);
-  fill(staleNotice, since === null ? "" : t("stale", { time: time(since, ownZone, "clock") }));
+  fill(staleNotice, since === null ? "" : t("stale", { time: time(since, browserZone, "clock") }));
 }
 
 /**
- * Follows topics of `/v1/live` in place of those before, until the signal is aborted.
- * @param {AbortSignal} leaving @param {string[]} topics @param {LiveReaders} readers By event.
+ * Follows topics of `/v1/live` instead of the previous ones, until the signal is aborted.
+ * @param {AbortSignal} pageSignal
+ * @param {string[]} topics
+ * @param {LiveReaders} readers By event.
  */
-export function follow(leaving, topics, readers = {}) {
-  if (leaving.aborted) return;
+export function follow(pageSignal, topics, readers = {}) {
+  if (pageSignal.aborted) return;
   current?.abort();
   current = new AbortController();
-  const signal = AbortSignal.any([leaving, current.signal]);
+  const signal = AbortSignal.any([pageSignal, current.signal]);
   /** @type {EventSource | undefined} */
   let source;
   let revision = "";
-  let [heardAt, triedAt, seenAt] = [Date.now(), 0, Date.now()];
+  let receivedAt = Date.now();
+  let triedAt = 0;
+  let visibleAt = Date.now();
 
   function close() {
     source?.close();
@@ -47,13 +51,13 @@ export function follow(leaving, topics, readers = {}) {
     for (const name of new Set(["beat", ...Object.keys(readers)])) {
       source.addEventListener(name, (event) => {
         revision = event.lastEventId || revision;
-        heardAt = Date.now();
+        receivedAt = Date.now();
         showStale(null);
         readers[/** @type {keyof LiveReaders} */ (name)]?.(JSON.parse(event.data));
       });
     }
     source.onerror = () => {
-      // A stream that was refused does not tell why. This call does, and leads to the sign-in if the session has ended.
+      // EventSource hides the status of a rejected request. This call opens the sign-in page if the session has ended.
       if (source?.readyState === EventSource.CLOSED) get("/v1/events/0").catch(() => {});
       close();
     };
@@ -61,11 +65,11 @@ export function follow(leaving, topics, readers = {}) {
 
   const watch = setInterval(() => {
     const now = Date.now();
-    if (!document.hidden) seenAt = now;
-    if (now - heardAt > STALE_MS) showStale(heardAt);
-    if (now - seenAt > HIDDEN_MS) close();
+    if (!document.hidden) visibleAt = now;
+    if (now - receivedAt > STALE_MS) showStale(receivedAt);
+    if (now - visibleAt > HIDDEN_MS) close();
     else if (!source && now - triedAt > 1000) open();
-    else if (now - Math.max(heardAt, triedAt) > GIVE_UP_MS) close();
+    else if (now - Math.max(receivedAt, triedAt) > GIVE_UP_MS) close();
   }, 200);
   signal.addEventListener("abort", () => {
     clearInterval(watch);
@@ -74,14 +78,19 @@ export function follow(leaving, topics, readers = {}) {
   open();
 }
 
-/** Does something now and again, never twice at once. A failure waits for the next turn: the stream says that the node is gone.
- * @param {AbortSignal} signal @param {number} pauseMs @param {() => Promise<unknown>} work */
+/**
+ * Runs `work` now and then periodically, without overlap. Later failures are ignored, because the live stream already
+ * reports an unreachable node.
+ * @param {AbortSignal} signal
+ * @param {number} pauseMs
+ * @param {() => Promise<unknown>} work
+ */
 export async function repeat(signal, pauseMs, work) {
   await work();
-  const again = async () => {
+  const poll = async () => {
     if (signal.aborted) return;
     if (!document.hidden) await work().catch(() => {});
-    setTimeout(again, pauseMs);
+    setTimeout(poll, pauseMs);
   };
-  setTimeout(again, pauseMs);
+  setTimeout(poll, pauseMs);
 }

@@ -1,11 +1,11 @@
 // The phones that are paired for an event's doors, and the dialog that pairs another.
 
 import { get, now, send, url } from "./api.js";
-import { ask, dialog, submit } from "./ask.js";
+import { dialog, formDialog, submit } from "./ask.js";
 import { badge, callout, copyable, empty, panel } from "./components.js";
-import { bar, button, check, fill, h, input, quiet, refill } from "./dom.js";
+import { bar, button, check, fill, h, input, mutedText, refill } from "./dom.js";
 import { repeat } from "./live.js";
-import { dated, momentOf, t, time } from "./text.js";
+import { nameWithDate, t, time, toTimestamp } from "./text.js";
 
 const DAY_MS = 86400000;
 
@@ -23,8 +23,11 @@ const folded = (name) =>
     .toLowerCase()
     .replace(/[^\p{L}\p{N}]/gu, "");
 
-/** Shows a pairing code until a phone has used it or it has expired.
- * @param {Api["NewPairing"]} made @param {() => Promise<Api["Pairing"][]>} refresh */
+/**
+ * Shows a pairing code until a phone has used it or it has expired.
+ * @param {Api["NewPairing"]} made
+ * @param {() => Promise<Api["Pairing"][]>} refresh
+ */
 function showCode({ pairing, link, qr, problem }, refresh) {
   const guide = h("a", { href: "#/phone-guide", target: "_blank" }, t("page.phone-guide"));
   const status = h("div", { role: "status" });
@@ -35,7 +38,7 @@ function showCode({ pairing, link, qr, problem }, refresh) {
     h("img", { class: "pairing-code", src: `data:image/svg+xml,${encodeURIComponent(qr)}`, alt: t("pairing.code") }),
     h("p", {}, t("pairing.scan")),
     h("div", { class: "pairing-link" }, copyable(link)),
-    quiet(t("pairing.iphone", { address: link.split("#")[0] })),
+    mutedText(t("pairing.iphone", { address: link.split("#")[0] })),
   );
   dialog(pairing.name, (close) => h("div", { class: "stack" }, code, status, bar(button(t("close"), close))));
   const timer = setInterval(async () => {
@@ -48,8 +51,12 @@ function showCode({ pairing, link, qr, problem }, refresh) {
   }, 2000);
 }
 
-/** @param {Page} page @param {string[]} doors Those of the entry rules. @param {Api["DoorEvent"][]} events
- * @param {() => Promise<Api["Pairing"][]>} refresh */
+/**
+ * @param {Page} page
+ * @param {string[]} doors Those of the entry rules.
+ * @param {Api["DoorEvent"][]} events
+ * @param {() => Promise<Api["Pairing"][]>} refresh
+ */
 function pair({ event, zone }, doors, events, refresh) {
   const others = events.filter(
     (one) =>
@@ -82,36 +89,41 @@ function pair({ event, zone }, doors, events, refresh) {
       h(
         "div",
         { class: "pairing-events" },
-        offered.map((one) => check(dated(one.name, one.starts_at_local), `event-${one.event_id}`, one === event)),
+        offered.map((one) =>
+          check(nameWithDate(one.name, one.starts_at_local), `event-${one.event_id}`, one === event),
+        ),
       ),
     ),
     input(t("pairing.until"), "until", { type: "datetime-local" }, t("pairing.until.hint")),
   ];
-  ask(
+  formDialog(
     t("pairing.add"),
     fields,
-    async (given, key) => {
-      const made = await send(
+    async (formData, key) => {
+      const created = await send(
         "POST",
         "/v1/gate/pairings",
         {
-          name: given.name,
-          events: offered.map((one) => one.event_id).filter((id) => given[`event-${id}`]),
-          doors: doorsIn(given.doors),
-          until: given.until ? momentOf(given.until, zone) : undefined,
+          name: formData.name,
+          events: offered.map((one) => one.event_id).filter((id) => formData[`event-${id}`]),
+          doors: doorsIn(formData.doors),
+          until: formData.until ? toTimestamp(formData.until, zone) : undefined,
           console_url: url("/"),
         },
         key,
       );
       await refresh().catch(() => {});
       // The form's dialog closes first, so that the focus returns to the page afterwards.
-      setTimeout(() => showCode(made, refresh));
+      setTimeout(() => showCode(created, refresh));
     },
     submit(t("pairing.show")),
   );
 }
 
-/** @param {Page} page @param {string[]} doors */
+/**
+ * @param {Page} page
+ * @param {string[]} doors
+ */
 export async function phones(page, doors) {
   const head = { title: t("pairing.title"), icon: "scan" };
   const own = h("a", { href: "/gate", class: "button" }, t("pairing.open"));
@@ -120,7 +132,7 @@ export async function phones(page, doors) {
 
   /** @param {Api["Pairing"]} one */
   const revoke = (one) =>
-    ask(
+    formDialog(
       t("pairing.revoke", { name: one.name }),
       h("p", {}, t("pairing.revoke.hint")),
       async (_, key) => {
@@ -139,7 +151,7 @@ export async function phones(page, doors) {
         "div",
         { class: "grow" },
         h("strong", {}, one.name),
-        quiet(
+        mutedText(
           t("pairing.limits", {
             doors: one.doors.join(", ") || t("pairing.doors.all"),
             events: one.events.length,

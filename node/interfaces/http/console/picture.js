@@ -6,7 +6,12 @@ import { t } from "./text.js";
 const SIDE_MAX = 1400;
 const BYTES_WANTED = 150_000;
 
-/** Returns a picture as a JPEG. @param {File} file @param {number} sideMax In pixels. @param {number} bytesWanted */
+/**
+ * Returns a picture as a JPEG.
+ * @param {File} file
+ * @param {number} sideMax In pixels.
+ * @param {number} bytesWanted
+ */
 export async function shrink(file, sideMax, bytesWanted) {
   const picture = await createImageBitmap(file).catch(() => Promise.reject(new Error(t("details.picture.unreadable"))));
   const scale = Math.min(1, sideMax / Math.max(picture.width, picture.height));
@@ -25,7 +30,11 @@ export async function shrink(file, sideMax, bytesWanted) {
   return jpeg;
 }
 
-/** @param {File} file @param {string} organiser @returns {Promise<string>} The upload's ID. */
+/**
+ * @param {File} file
+ * @param {string} organiser
+ * @returns {Promise<string>} The upload's ID.
+ */
 export async function uploadPicture(file, organiser) {
   const jpeg = await shrink(file, SIDE_MAX, BYTES_WANTED);
   return (await send("POST", withQuery("/v1/uploads", { organiser, name: file.name }), jpeg)).upload_id;

@@ -1,36 +1,48 @@
 // The platform's problems, for its operators: a banner above the page, and a list with causes and remedies.
 
 import { get, send } from "./api.js";
-import { action, ask, notify } from "./ask.js";
+import { action, formDialog, notify } from "./ask.js";
 import { callout } from "./components.js";
-import { bar, figures, h, link, quiet, refill } from "./dom.js";
+import { bar, figures, h, link, mutedText, refill } from "./dom.js";
 import { icon } from "./icons.js";
 import { repeat } from "./live.js";
-import { language, moment, ownZone, t } from "./text.js";
+import { browserZone, language, t, timeElement } from "./text.js";
 
 /** @type {Record<string, string>} The page that makes emails possible in each state. */
 const FIXED_ON = { no_recipient: "team", no_server: "settings/mail?organiser=", failing: "settings/mail" };
 
-/** @param {AbortSignal} signal @returns {Promise<Api["PlatformProblems"]>} */
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Api["PlatformProblems"]>}
+ */
 const read = (signal) => get(`/v1/problems?language=${language}`, signal);
 
-/** Shows the parts between backticks as code. @param {string} text */
-const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? h("code", {}, part) : part));
+/**
+ * Shows the parts between backticks as code.
+ * @param {string} text
+ */
+const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? h("code", {}, part) : part));
 
-/** Sends the browser's own time, so that the node is checked against a second clock. @param {number} node */
+/**
+ * Sends the browser's own time, so that the node is checked against a second clock.
+ * @param {number} node
+ */
 async function confirmClock(node) {
   const path = /** @type {const} */ (`/v1/nodes/${node}/clock`);
   const { proposed_time } = await get(path);
   const times = figures([
-    [t("problems.clock.server"), moment(proposed_time, ownZone)],
-    [t("problems.clock.own"), moment(new Date().toISOString(), ownZone)],
+    [t("problems.clock.server"), timeElement(proposed_time, browserZone)],
+    [t("problems.clock.own"), timeElement(new Date().toISOString(), browserZone)],
   ]);
-  ask(t("problems.clock.confirm"), [times, quiet(t("problems.clock.hint"))], (_, key) =>
+  formDialog(t("problems.clock.confirm"), [times, mutedText(t("problems.clock.hint"))], (_, key) =>
     send("POST", `${path}/confirm`, { time: new Date().toISOString() }, key).then(() => notify(t("done"))),
   );
 }
 
-/** @param {Api["PlatformProblem"]} problem @param {Page["may"]} may */
+/**
+ * @param {Api["PlatformProblem"]} problem
+ * @param {Page["may"]} may
+ */
 const entry = ({ kind, urgent, nodes, title, cause, remedy }, may) =>
   callout(
     urgent ? "bad" : "warn",
@@ -46,16 +58,23 @@ const entry = ({ kind, urgent, nodes, title, cause, remedy }, may) =>
       ),
   );
 
-/** @param {Api["ProblemEmails"]} emails @param {Page["may"]} may */
+/**
+ * @param {Api["ProblemEmails"]} emails
+ * @param {Page["may"]} may
+ */
 function emailNote({ state, recipients, error }, may) {
-  const [text, page] = [
-    t(`problems.emails.${state}`, { to: recipients.join(", "), error: error ?? "" }),
-    FIXED_ON[state],
-  ];
-  return page ? callout("info", text, " ", may("keys:manage") && link(t("problems.fix"), `#/${page}`)) : quiet(text);
+  const text = t(`problems.emails.${state}`, { to: recipients.join(", "), error: error ?? "" });
+  const page = FIXED_ON[state];
+  return page
+    ? callout("info", text, " ", may("keys:manage") && link(t("problems.fix"), `#/${page}`))
+    : mutedText(text);
 }
 
-/** Returns the live list. @param {Page} page @param {boolean} namesRecipients Whether to mention emails that work, too. */
+/**
+ * Returns the live list.
+ * @param {Page} page
+ * @param {boolean} namesRecipients Whether to mention emails that work, too.
+ */
 export async function problemList({ signal, may }, namesRecipients) {
   if (!may("nodes:read")) return null;
   const list = h("section", { class: "stack live platform-problems", "aria-label": t("problems") });
@@ -75,7 +94,8 @@ export async function problemList({ signal, may }, namesRecipients) {
 
 /** Returns a banner that names the urgent problems until it leaves the document. */
 export function problemBanner() {
-  const [banner, removed] = [h("div", { class: "problem-banner", "aria-live": "polite" }), new AbortController()];
+  const banner = h("div", { class: "problem-banner", "aria-live": "polite" });
+  const removed = new AbortController();
   repeat(removed.signal, 10000, async () => {
     // The caller has yet to insert it in the first round.
     await Promise.resolve();
@@ -85,8 +105,9 @@ export function problemBanner() {
       .filter(({ urgent }) => urgent)
       .map(({ title }) => title)
       .join(" · ");
-    if (found)
+    if (found) {
       refill(banner, titles, () => Boolean(titles) && link([icon("alert"), titles, icon("right")], "#/cluster"));
+    }
   });
   return banner;
 }

@@ -1,15 +1,19 @@
 // The order page's buttons that take tickets or money back: void, refund, exchange and goodwill.
 
 import { send } from "./api.js";
-import { action, ask, notify, submit } from "./ask.js";
+import { action, formDialog, notify, submit } from "./ask.js";
 import { iconButton, segmented } from "./components.js";
-import { button, fill, h, input, quiet } from "./dom.js";
+import { button, fill, h, input, mutedText } from "./dom.js";
 import { Settlement, reasonField, ticketChoice } from "./refund/parts.js";
 import { money, plainAmount, seatName, t } from "./text.js";
 import { line, typeName } from "./tickets.js";
 import { minorUnits } from "./till/amount.js";
 
-/** @param {OrderView} view @param {Api["Applied"]} applied @param {string} [notice] */
+/**
+ * @param {OrderView} view
+ * @param {Api["Applied"]} applied
+ * @param {string} [notice]
+ */
 function done({ page }, { warnings }, notice) {
   notify(warnings?.length ? t("order.reason.lost") : (notice ?? t("done")));
   page.reload();
@@ -34,9 +38,9 @@ async function voidSale(view) {
     { class: "inset" },
     order.tickets.map((ticket) => line(seatName(ticket.place), typeName(tariff, ticket.ticket_type))),
   );
-  ask(
+  formDialog(
     t("refund.void"),
-    [quiet(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
+    [mutedText(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
     async ({ reason }, key) => done(view, await settlement.send(reason, key), settlement.instruction),
     settlement.confirm,
   );
@@ -46,37 +50,41 @@ async function voidSale(view) {
 async function refundTickets(view) {
   const { page, path } = view;
   const settlement = refundSettlement(view);
-  const [choice, reason, hint] = [ticketChoice(view, update), reasonField("", false), quiet()];
-  const ways = segmented(
+  const choice = ticketChoice(view, update);
+  const reason = reasonField("", false);
+  const hint = mutedText();
+  const termsChoice = segmented(
     t("refund.terms"),
     "terms",
     ["policy", "full", "none"].map((name) => [name, t(`refund.terms.${name}`)]),
     "policy",
   );
-  ways.addEventListener("change", update);
+  termsChoice.addEventListener("change", update);
 
   /** @returns {Promise<void>} */
   async function update() {
-    const [terms, places] = [ways.querySelector(":checked")?.getAttribute("value"), choice.places()];
+    const terms = termsChoice.querySelector(":checked")?.getAttribute("value");
+    const places = choice.places();
     reason.querySelector("input")?.toggleAttribute("required", terms !== "policy");
     fill(hint, t(`refund.terms.${terms}.hint`));
-    if (!places.length) settlement.clear(t("refund.title"), quiet(t("refund.select")));
-    else if (terms === "none")
+    if (!places.length) settlement.clear(t("refund.title"), mutedText(t("refund.select")));
+    else if (terms === "none") {
       settlement.offer(t("refund.cancel", { count: places.length }), (reason, key) =>
         send("POST", `${path}/void`, { places, reason }, key),
       );
-    else
+    } else {
       await settlement.quote(t("refund.confirm", { count: places.length }), {
         terms: terms === "full" ? terms : "policy",
         places,
       });
+    }
   }
 
   await update();
-  ask(
+  formDialog(
     t("refund.title"),
-    [choice.element, page.may("money:refund") && ways, hint, settlement.element, reason],
-    async (given, key) => done(view, await settlement.send(given.reason, key), settlement.instruction),
+    [choice.element, page.may("money:refund") && termsChoice, hint, settlement.element, reason],
+    async (formData, key) => done(view, await settlement.send(formData.reason, key), settlement.instruction),
     settlement.confirm,
   );
 }
@@ -84,14 +92,14 @@ async function refundTickets(view) {
 /** @param {OrderView} view */
 function goodwill(view) {
   const hint = t("order.goodwill.hint", { amount: money(view.order.refundable, view.tariff) });
-  ask(
+  formDialog(
     t("order.goodwill"),
     [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField()],
-    async (given, key) => {
-      const minor = minorUnits(given.amount, view.tariff.decimals);
+    async (formData, key) => {
+      const minor = minorUnits(formData.amount, view.tariff.decimals);
       // The server says what is wrong with any other text.
-      const amount = Number.isNaN(minor) ? given.amount : plainAmount(minor, view.tariff);
-      done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: given.reason }, key));
+      const amount = Number.isNaN(minor) ? formData.amount : plainAmount(minor, view.tariff);
+      done(view, await send("POST", `${view.path}/goodwill`, { amount, reason: formData.reason }, key));
     },
     submit(t("money.refund"), "danger"),
   );
@@ -115,11 +123,15 @@ export async function refundButtons(view) {
   ].filter(Boolean);
 }
 
-/** Edits the reason for one of the order's `reversals`. @param {OrderView} view @param {number} index */
+/**
+ * Edits the reason for one of the order's `reversals`.
+ * @param {OrderView} view
+ * @param {number} index
+ */
 export const reasonButton = (view, index) =>
   view.page.may("money:refund") &&
   iconButton("edit", t("order.reason.edit"), () =>
-    ask(
+    formDialog(
       t("order.reason.edit"),
       reasonField(view.order.reversals?.[index]?.note, false),
       async ({ reason }, key) =>

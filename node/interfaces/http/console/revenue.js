@@ -4,7 +4,7 @@ import { addDays, today } from "./accounting/days.js";
 import { performance } from "./accounting/statement.js";
 import { get, now, withQuery } from "./api.js";
 import { badge, panel, stats } from "./components.js";
-import { curve } from "./curve.js";
+import { lineChart } from "./curve.js";
 import { h, link, meter, refill } from "./dom.js";
 import { icon } from "./icons.js";
 import { repeat } from "./live.js";
@@ -17,22 +17,34 @@ const [DAYS, PERFORMANCES, WEEK_MS] = [28, 4, 7 * 86400000];
 /** A refresh reads every order of the events that were active. */
 const REFRESH_MS = 60000;
 
-/** @param {Row[]} rows @param {string} name */
+/**
+ * @param {Row[]} rows
+ * @param {string} name
+ */
 const total = (rows, name) => rows.reduce((sum, row) => sum + Number(String(row[name]).replace(".", "")), 0);
 
-/** Splits rows by currency. @param {Row[]} rows */
+/**
+ * Splits rows by currency.
+ * @param {Row[]} rows
+ */
 const byCurrency = (rows) =>
   [...new Set(rows.map((row) => row.currency))].map((currency) => rows.filter((row) => row.currency === currency));
 
 /** @param {Row} row */
 const unitOf = ({ currency, gross }) => ({ currency, decimals: gross.split(".")[1]?.length ?? 0 });
 
-/** @param {number} current @param {number} before */
+/**
+ * @param {number} current
+ * @param {number} before
+ */
 const trend = (current, before) =>
   before > 0 &&
   t(current < before ? "revenue.down" : "revenue.up", { percent: percent(Math.abs(current / before - 1)) });
 
-/** @param {Row[]} rows @param {string} day Today. */
+/**
+ * @param {Row[]} rows
+ * @param {string} day Today.
+ */
 function tiles(rows, day) {
   const last = (/** @type {number} */ days, among = rows) => among.filter((row) => row.day > addDays(day, -days));
   const gross = (/** @type {number} */ days) =>
@@ -56,14 +68,17 @@ function tiles(rows, day) {
   ]);
 }
 
-/** @param {Row[]} rows Of one currency. @param {string} day Today. */
+/**
+ * @param {Row[]} rows Of one currency.
+ * @param {string} day Today.
+ */
 function chart(rows, day) {
   const unit = unitOf(rows[0]);
-  const drawn = curve(`${t("revenue.chart")} ${unit.currency}`, {
+  const drawn = lineChart(`${t("revenue.chart")} ${unit.currency}`, {
     x: (at) => time(at, "UTC", "date"),
     y: (minor) => money(minor, unit),
   });
-  const days = Array.from({ length: DAYS }, (_, at) => addDays(day, at + 1 - DAYS));
+  const days = Array.from({ length: DAYS }, (_, index) => addDays(day, index + 1 - DAYS));
   drawn.show([
     {
       name: unit.currency,
@@ -79,7 +94,10 @@ function chart(rows, day) {
   return drawn.element;
 }
 
-/** @param {Api["CatalogueEvent"]} event @param {Row[]} week The last seven days, by event. */
+/**
+ * @param {Api["CatalogueEvent"]} event
+ * @param {Row[]} week The last seven days, by event.
+ */
 function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week) {
   const tickets = total(
     week.filter((row) => row.event_id === String(event_id)),
@@ -109,7 +127,10 @@ function paceOf({ event_id, name, starts_at, time_zone, seats, sold_out }, week)
   );
 }
 
-/** Shows test money only until there is a real event. @param {AbortSignal} signal */
+/**
+ * Shows test money only until there is a real event.
+ * @param {AbortSignal} signal
+ */
 async function load(signal) {
   const [{ events }, future] = await Promise.all([
     get("/v1/events", signal),
@@ -117,7 +138,10 @@ async function load(signal) {
   ]);
   const isTest = events.every((event) => event.test_mode);
   const day = today(events.findLast((event) => event.test_mode === isTest)?.time_zone ?? undefined);
-  /** @param {number} days @param {Record<string, unknown>} query */
+  /**
+   * @param {number} days
+   * @param {Record<string, unknown>} query
+   */
   const report = async (days, query) =>
     records(
       await get(

@@ -20,10 +20,16 @@ const MARKS = /** @type {const} */ (["accessible", "companion", "restricted_view
 
 /** @typedef {`/v1/${"events" | "halls"}/${string}/layout`} LayoutPath */
 /** @typedef {Awaited<ReturnType<typeof seatMap>>} SeatMap */
-/** @typedef {[string, Child, string?]} LegendEntry A state's name or a colour, what it means, and a colour for the state's sign. */
+/**
+ * @typedef {[string, Child, string?]} LegendEntry A state's name or a colour, what it means, and a colour for the
+ *   state's sign.
+ */
 
-/** @param {LayoutPath} path The layout. @param {AbortSignal} signal
- * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale */
+/**
+ * @param {LayoutPath} path The layout.
+ * @param {AbortSignal} signal
+ * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale
+ */
 async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   const hall = new Hall(await get(`${path}?form=positions`, signal));
   const canvas = h("canvas", { tabindex: 0, role: "application", "aria-label": t("map.label") });
@@ -70,7 +76,10 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
 
   const keys = followKeys(painter, pick, describe, loadLabels);
   followPointers(painter, pick, describe);
-  painter.onpaint = () => (onpaint?.(), describe(described));
+  painter.onpaint = () => {
+    onpaint?.();
+    describe(described);
+  };
   describe(-1);
   const tools = h(
     "div",
@@ -82,7 +91,11 @@ async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), under), hall, painter };
 }
 
-/** Shows a hall by price band. @param {LayoutPath} path Its layout. @param {AbortSignal} signal */
+/**
+ * Shows a hall by price band.
+ * @param {LayoutPath} path Its layout.
+ * @param {AbortSignal} signal
+ */
 export async function hallPreview(path, signal) {
   const { element, hall, painter } = await labelledMap(path, signal, {});
   const [colouring, entries] = byPrice(hall);
@@ -90,7 +103,10 @@ export async function hallPreview(path, signal) {
   return h("div", { class: "map-preview" }, legend(entries.slice(0, hall.categories.length)), element);
 }
 
-/** @param {Page} page @param {(seat: number) => void} onpick */
+/**
+ * @param {Page} page
+ * @param {(seat: number) => void} onpick
+ */
 export async function seatMap(page, onpick) {
   const { element, hall, painter } = await labelledMap(`${page.path}/layout`, page.signal, {
     onpick,
@@ -102,7 +118,10 @@ export async function seatMap(page, onpick) {
   const counts = h("div");
   const details = h("details", { ontoggle: showCounts }, h("summary", {}, t("map.table")), counts);
 
-  /** @param {number} seat @returns {string} */
+  /**
+   * @param {number} seat
+   * @returns {string}
+   */
   function stateOf(seat) {
     const reason = reasons.of(seat)?.purpose;
     const state = reason ? t("map.blocked", { reason }) : t(`seat.${STATES[hall.state[seat]]}`);
@@ -146,14 +165,20 @@ export async function seatMap(page, onpick) {
   };
 }
 
-/** Colours available seats by price band. The others are grey, and differ by shape.
- * @param {Hall} hall @param {Api["Tariff"]} [tariff] @returns {[Seating.Colouring, LegendEntry[]]} */
+/**
+ * Colours available seats by price band. The others are grey, and differ by shape.
+ * @param {Hall} hall
+ * @param {Api["Tariff"]} [tariff]
+ * @returns {[Seating.Colouring, LegendEntry[]]}
+ */
 export function byPrice(hall, tariff) {
-  const colours = hall.categories.map(({ color }, at) => (color === COLOURLESS ? PALETTE[at % PALETTE.length] : color));
+  const colours = hall.categories.map(({ color }, index) =>
+    color === COLOURLESS ? PALETTE[index % PALETTE.length] : color,
+  );
   /** @type {LegendEntry[]} */
-  const entries = hall.categories.map(({ name }, at) => {
-    const price = tariff?.prices[at]?.find((amount) => amount !== null);
-    return [colours[at], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
+  const entries = hall.categories.map(({ name }, index) => {
+    const price = tariff?.prices[index]?.find((amount) => amount !== null);
+    return [colours[index], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
   });
   for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), TAKEN]);
   return [
@@ -171,10 +196,10 @@ export function legend(entries) {
   return h(
     "ul",
     { class: "legend" },
-    entries.map(([look, label, colour]) => {
-      const sign = h("i", { class: STATES.includes(look) ? look : null });
-      if (!STATES.includes(look)) sign.style.backgroundColor = look;
-      if (colour) sign.style.setProperty(`--${look}`, colour);
+    entries.map(([className, label, colour]) => {
+      const sign = h("i", { class: STATES.includes(className) ? className : null });
+      if (!STATES.includes(className)) sign.style.backgroundColor = className;
+      if (colour) sign.style.setProperty(`--${className}`, colour);
       return h("li", {}, sign, label);
     }),
   );

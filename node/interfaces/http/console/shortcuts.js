@@ -1,6 +1,6 @@
 // Keyboard shortcuts, and the dialog that lists them.
 
-import { tell } from "./ask.js";
+import { showMessage } from "./ask.js";
 import { h } from "./dom.js";
 import { EVENT_PAGES, PAGES } from "./pages.js";
 import { table } from "./table.js";
@@ -18,7 +18,7 @@ export function showShortcuts(may) {
     (EVENT_PAGES.includes(page) ? `${t("column.event")}: ` : "") + t(`page.${page.name}`),
   ]);
   const all = [["/", searchBox().placeholder], ["?", t("keys")], ...rows, ["← ↑ → ↓ Page Enter + − 0", t("keys.map")]];
-  tell(
+  showMessage(
     t("keys"),
     table(
       t("keys"),
@@ -30,7 +30,10 @@ export function showShortcuts(may) {
 
 let goAt = 0;
 
-/** @param {KeyboardEvent} event @param {Page["may"]} may */
+/**
+ * @param {KeyboardEvent} event
+ * @param {Page["may"]} may
+ */
 export function runShortcut(event, may) {
   const isTyped = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
   if (isTyped || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;

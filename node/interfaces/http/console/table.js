@@ -4,30 +4,34 @@ import { withQuery } from "./api.js";
 import { badge } from "./components.js";
 import { h, meter } from "./dom.js";
 import { icon } from "./icons.js";
-import { decimal, duration, moment, number, percent, t, word } from "./text.js";
+import { decimal, duration, number, percent, t, timeElement, word } from "./text.js";
 
 /** @type {Record<string, string>} The tones of the badges for an order's status. */
 export const STATE_TONES = { paid: "good", "partly returned": "warn" };
 
 /**
  * @param {string} caption For screen readers.
- * @param {string[]} headings One that begins with # is a column of figures; an empty one is a column of buttons.
- * @param {Child[][]} rows @param {Child[]} [totals]
+ * @param {string[]} headings One that begins with # is a numeric column; an empty one is a column of buttons.
+ * @param {Child[][]} rows
+ * @param {Child[]} [totals]
  */
 export function table(caption, headings, rows, totals) {
   const names = headings.map((heading) => heading.replace(/^#/, ""));
   /** @param {number} at */
-  const look = (at) => (headings[at].startsWith("#") ? "figure" : headings[at] ? null : "actions");
+  const className = (at) => (headings[at].startsWith("#") ? "figure" : headings[at] ? null : "actions");
   /** @param {Child[]} cells */
   const row = (cells) =>
     h(
       "tr",
       {},
-      cells.map((cell, at) => h("td", { "data-label": names[at], class: look(at) }, cell)),
+      cells.map((cell, index) => h("td", { "data-label": names[index], class: className(index) }, cell)),
     );
-  /** @param {string} name @param {number} at */
+  /**
+   * @param {string} name
+   * @param {number} at
+   */
   const heading = (name, at) =>
-    h("th", { scope: "col", class: look(at) }, name || h("span", { class: "unseen" }, t("actions")));
+    h("th", { scope: "col", class: className(at) }, name || h("span", { class: "unseen" }, t("actions")));
   return h(
     "div",
     { class: "table", role: "group", "aria-label": caption, tabindex: 0 },
@@ -41,11 +45,19 @@ export function table(caption, headings, rows, totals) {
   );
 }
 
-/** Returns a report's rows as objects. @param {Api["Table"]} report @returns {Record<string, any>[]} */
+/**
+ * Returns a report's rows as objects.
+ * @param {Api["Table"]} report
+ * @returns {Record<string, any>[]}
+ */
 export const records = (report, rows = report.rows) =>
-  rows.map((row) => Object.fromEntries(report.columns.map((column, at) => [column.name, row[at]])));
+  rows.map((row) => Object.fromEntries(report.columns.map((column, index) => [column.name, row[index]])));
 
-/** Says an account of the books in words: `partner:3`, `tax:7`, `organiser`. @param {string} name @param {string} title */
+/**
+ * Returns the display name of a ledger account, such as `partner:3`, `tax:7`, `organiser`.
+ * @param {string} name
+ * @param {string} title
+ */
 function account(name, title) {
   const [kind, which] = name.split(":");
   return name === "partner:0"
@@ -55,7 +67,12 @@ function account(name, title) {
       : word("account", kind).replace("{which}", which);
 }
 
-/** @param {Api["Column"]} column @param {Record<string, any>} record @param {string} zone @returns {Child} */
+/**
+ * @param {Api["Column"]} column
+ * @param {Record<string, any>} record
+ * @param {string} zone
+ * @returns {Child}
+ */
 function cell({ name, kind }, record, zone) {
   const value = record[name];
   if (value == null) return null;
@@ -66,13 +83,15 @@ function cell({ name, kind }, record, zone) {
   if (name === "account") return account(value, record.name);
   if (kind === "share") return [percent(value), meter(value)];
   if (kind === "money") return decimal(value, record.currency ?? "");
-  if (kind === "moment") return moment(value, record.zone ?? zone);
+  if (kind === "moment") return timeElement(value, record.zone ?? zone);
   return kind === "count" ? number(value) : value;
 }
 
 /**
- * @param {Api["Table"]} report @param {string} caption
- * @param {{names?: string[], first?: (record: Record<string, any>) => Child}} how The columns to show, and the first cell.
+ * @param {Api["Table"]} report
+ * @param {string} caption
+ * @param {{names?: string[], first?: (record: Record<string, any>) => Child}} how The columns to show, and the first
+ *   cell.
  */
 export function reportTable(report, caption, { names, first } = {}) {
   const hidden = report.about.report === "settlement" ? ["currency", "name"] : ["currency"];
@@ -94,7 +113,12 @@ export function reportTable(report, caption, { names, first } = {}) {
   return table(caption, headings, rows, isSummed ? [t("total"), ...totals.slice(1)] : undefined);
 }
 
-/** Links to the rows of the screen as files. @template {string} P @param {Http.Path<"GET", P>} path @param {Record<string, unknown>} filter */
+/**
+ * Returns the links that export a report.
+ * @template {string} P
+ * @param {Http.Path<"GET", P>} path
+ * @param {Record<string, unknown>} filter
+ */
 export const exportLinks = (path, filter, label = t("export")) =>
   h(
     "span",

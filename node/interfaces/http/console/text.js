@@ -1,4 +1,4 @@
-// Words, numbers, money and times in the reader's language. Times are by the venue's clocks, whatever the browser's are.
+// Words, numbers, money and times in the reader's language. Times are in the venue's time zone, not the browser's.
 
 import { url } from "./api.js";
 import { translate } from "./detail.js";
@@ -7,13 +7,16 @@ import { h } from "./dom.js";
 const chosen =
   localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
 export const language = chosen.startsWith("zh") ? "zh" : "en";
-/** The browser's own region, where it speaks the language. */
+/** The browser's regional variant of the language, if it has one. */
 const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
 /** @type {Record<string, string>} */
 const texts = await (await fetch(url(`/console/text/${language}.json`))).json();
 
-/** Returns a sentence of the API in the reader's language, or unchanged if there is no translation. @param {string} sentence */
+/**
+ * Returns a sentence of the API in the reader's language, or unchanged if there is no translation.
+ * @param {string} sentence
+ */
 export const detail = (sentence) =>
   sentence
     .split("\n")
@@ -23,7 +26,11 @@ export const detail = (sentence) =>
 /** @param {string} key */
 export const has = (key) => key in texts;
 
-/** Returns a text with its `{parameters}` filled in. @param {string} key @param {Record<string, string | number>} parameters */
+/**
+ * Returns a text with its `{parameters}` filled in.
+ * @param {string} key
+ * @param {Record<string, string | number>} parameters
+ */
 export function t(key, parameters = {}) {
   const text = (parameters.count === 1 && texts[`${key}.one`]) || texts[key];
   if (text === undefined) console.error(`no text for ${key}`);
@@ -33,22 +40,38 @@ export function t(key, parameters = {}) {
   });
 }
 
-/** Translates a word of the API, or leaves one that a later version has added. @param {string} kind @param {string} word */
+/**
+ * Translates a word of the API, or leaves one that a later version has added.
+ * @param {string} kind
+ * @param {string} word
+ */
 export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
 
-/** Spells out a seat such as `Stalls/6/18`. Any other label, such as that of a standing area, is unchanged. @param {string} label */
+/**
+ * Spells out a seat such as `Stalls/6/18`. Any other label, such as that of a standing area, is unchanged.
+ * @param {string} label
+ */
 export function seatName(label) {
   const [, section, row, seat] = /^((?:[^/]|(?<= )\/(?= ))+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
   return seat ? t("map.seat", { section, row, seat }) : label;
 }
 
-/** Picks the reader's language from texts by language. @template T @param {Record<string, T>} texts */
+/**
+ * Picks the reader's language from texts by language.
+ * @template T
+ * @param {Record<string, T>} texts
+ */
 export const inLanguage = (texts) => texts[Object.keys(texts).find((tag) => tag.split("-")[0] === language) ?? ""];
 
-/** @type {Map<string, any>} Making a format costs a thousand times its use. */
+/** @type {Map<string, any>} Formatters are cached, because creating one is a thousand times slower than using it. */
 const formats = new Map();
 
-/** @template T @param {string} key @param {() => T} make @returns {T} */
+/**
+ * @template T
+ * @param {string} key
+ * @param {() => T} make
+ * @returns {T}
+ */
 const format = (key, make) => formats.get(key) ?? formats.set(key, make()).get(key);
 
 /** @param {number} value */
@@ -59,21 +82,32 @@ export const number = (value) =>
 export const percent = (share) =>
   format("percent", () => new Intl.NumberFormat(locale, { style: "percent", maximumFractionDigits: 1 })).format(share);
 
-/** @param {number} minor @param {{currency: string, decimals: number}} of */
+/**
+ * @param {number} minor
+ * @param {{currency: string, decimals: number}} of
+ */
 export function money(minor, { currency, decimals }) {
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  const made = format(
+  const formatter = format(
     currency + decimals,
     () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits),
   );
-  return made.format(minor / 10 ** decimals);
+  return formatter.format(minor / 10 ** decimals);
 }
 
-/** Formats a decimal of a report, like "12.50". @param {string} text @param {string} currency */
+/**
+ * Formats a decimal of a report, like "12.50".
+ * @param {string} text
+ * @param {string} currency
+ */
 export const decimal = (text, currency) =>
   money(Number(text.replace(".", "")), { currency, decimals: text.split(".")[1]?.length ?? 0 });
 
-/** Writes minor units as a request needs them. @param {number} minor @param {{decimals: number}} tariff */
+/**
+ * Writes minor units as a request needs them.
+ * @param {number} minor
+ * @param {{decimals: number}} tariff
+ */
 export const plainAmount = (minor, { decimals }) => (minor / 10 ** decimals).toFixed(decimals);
 
 /** @param {number} seconds */
@@ -89,7 +123,7 @@ export function duration(seconds) {
   return format(unit, () => new Intl.NumberFormat(locale, { style: "unit", unit })).format(Math.round(seconds / size));
 }
 
-export const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+export const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Record<string, Intl.DateTimeFormatOptions>} */
 const TIMES = {
@@ -110,11 +144,18 @@ const TIMES = {
   clock: { hour: "numeric", minute: "2-digit", second: "2-digit" },
 };
 
-/** @param {string} kind @param {string} zone */
+/**
+ * @param {string} kind
+ * @param {string} zone
+ */
 const timeFormat = (kind, zone) =>
   format(kind + zone, () => new Intl.DateTimeFormat(locale, { ...TIMES[kind], timeZone: zone || "UTC" }));
 
-/** @param {string | number} at @param {string} zone @param {"whole" | "start" | "day" | "date" | "month" | "monthDay" | "clock"} kind */
+/**
+ * @param {string | number} at
+ * @param {string} zone
+ * @param {"whole" | "start" | "day" | "date" | "month" | "monthDay" | "clock"} kind
+ */
 export function time(at, zone, kind = "whole") {
   const date = new Date(at);
   if (kind !== "whole") return timeFormat(kind, zone).format(date);
@@ -125,28 +166,51 @@ export function time(at, zone, kind = "whole") {
   return `${timeFormat("start", zone).format(date)} ${zoneName}`;
 }
 
-/** Formats a range of days. @param {number} first @param {number} last @param {string} zone */
+/**
+ * Formats a range of days.
+ * @param {number} first
+ * @param {number} last
+ * @param {string} zone
+ */
 export const days = (first, last, zone) => timeFormat("date", zone).formatRange(first, last);
 
-/** Names an event with its date. @param {string} name @param {string | null} [local] The start, with the venue's offset. */
-export const dated = (name, local) => (local ? `${name}, ${time(`${local.slice(0, 19)}Z`, "UTC", "start")}` : name);
+/**
+ * Names an event with its date.
+ * @param {string} name
+ * @param {string | null} [local] The start, with the venue's offset.
+ */
+export const nameWithDate = (name, local) =>
+  local ? `${name}, ${time(`${local.slice(0, 19)}Z`, "UTC", "start")}` : name;
 
-/** Shows a moment at the venue, and the reader's own time on hover. @param {string | null | undefined} at @param {string} zone */
-export const moment = (at, zone) => (at ? h("time", { datetime: at, title: time(at, ownZone) }, time(at, zone)) : "");
+/**
+ * Shows a timestamp in the venue's time zone, and the reader's own time on hover.
+ * @param {string | null | undefined} at
+ * @param {string} zone
+ */
+export const timeElement = (at, zone) =>
+  at ? h("time", { datetime: at, title: time(at, browserZone) }, time(at, zone)) : "";
 
-/** Returns what the venue's clocks show, as an input of a date and time takes it. @param {string | number} at @param {string} zone */
-export const clockAt = (at, zone) =>
+/**
+ * Converts a timestamp to local time, in the format of a `datetime-local` input.
+ * @param {string | number} at
+ * @param {string} zone
+ */
+export const toLocalTime = (at, zone) =>
   new Date(at)
     .toLocaleString("sv-SE", { timeZone: zone || "UTC" })
     .replace(" ", "T")
     .slice(0, 16);
 
-/** Returns the moment at which the venue's clocks show this. @param {string} clock @param {string} zone */
-export function momentOf(clock, zone) {
+/**
+ * Converts a local time to an RFC 3339 timestamp.
+ * @param {string} clock
+ * @param {string} zone
+ */
+export function toTimestamp(clock, zone) {
   const wanted = Date.parse(`${clock}Z`);
   let at = wanted;
-  // The second round is for a change of the clocks between the guess and the moment.
-  for (let round = 0; round < 2; round++) at += wanted - Date.parse(`${clockAt(at, zone)}Z`);
-  if (clockAt(at, zone) !== clock) throw new Error(t("time.skipped", { clock: clock.replace("T", " "), zone }));
+  // The second round corrects for a daylight saving change between the first guess and the result.
+  for (let round = 0; round < 2; round++) at += wanted - Date.parse(`${toLocalTime(at, zone)}Z`);
+  if (toLocalTime(at, zone) !== clock) throw new Error(t("time.skipped", { clock: clock.replace("T", " "), zone }));
   return new Date(at).toISOString();
 }

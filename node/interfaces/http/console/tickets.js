@@ -1,9 +1,12 @@
 // Tickets as they are shown on the screen, and a price with all its parts.
 
 import { h } from "./dom.js";
-import { inLanguage, moment, money, seatName, t } from "./text.js";
+import { inLanguage, money, seatName, t, timeElement } from "./text.js";
 
-/** @param {Api["Tariff"]} tariff @param {string} id */
+/**
+ * @param {Api["Tariff"]} tariff
+ * @param {string} id
+ */
 export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.ticket_type === id)?.names ?? {}) || id;
 
 /** @param {Api["PrintedTicket"]} ticket */
@@ -14,7 +17,12 @@ export const qrCode = (ticket) =>
     alt: t("ticket.code", { number: ticket.typed_number }),
   });
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {(ticket: Api["PrintedTicket"]) => Child} actions */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["PrintedOrder"]} order
+ * @param {(ticket: Api["PrintedTicket"]) => Child} actions
+ */
 export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
   h(
     "div",
@@ -28,7 +36,7 @@ export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
           "div",
           {},
           h("strong", {}, event.name),
-          h("p", {}, moment(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
+          h("p", {}, timeElement(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
           h("p", { class: "place" }, seatName(ticket.place)),
           h(
             "p",
@@ -43,11 +51,18 @@ export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
     ),
   );
 
-/** @param {Child} name @param {Child} amount @param {string} [look] */
-export const line = (name, amount, look) =>
-  h("div", { class: `line ${look ?? ""}` }, h("span", {}, name), h("span", {}, amount));
+/**
+ * @param {Child} name
+ * @param {Child} amount
+ * @param {string} [className]
+ */
+export const line = (name, amount, className) =>
+  h("div", { class: `line ${className ?? ""}` }, h("span", {}, name), h("span", {}, amount));
 
-/** Returns the lines of fees, tax and total. @param {Api["CartPrice"]} price */
+/**
+ * Returns the lines of fees, tax and total.
+ * @param {Api["CartPrice"]} price
+ */
 export const sums = (price) => [
   price.fees.map(({ name, amount }) => line(name, money(amount, price))),
   line(t("total"), money(price.total, price), "sum"),

@@ -1,4 +1,5 @@
-// Meets the challenge of a join, and posts the form again. A CAPTCHA service is contacted only after a click.
+// Solves the challenge for joining the queue, and posts the form again. A CAPTCHA service is contacted only after a
+// click.
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const form = /** @type {HTMLFormElement} */ (element("challenge"));

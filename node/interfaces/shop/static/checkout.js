@@ -7,10 +7,16 @@ const form = /** @type {HTMLFormElement | null} */ (document.getElementById("che
 let deadline = 0;
 let isUpdating = false;
 let isOutdated = false;
-/** A button that was pressed during an update. @type {string | undefined} */
+/**
+ * A button that was pressed during an update.
+ * @type {string | undefined}
+ */
 let waiting;
 
-/** @param {string} selector @param {string} text */
+/**
+ * @param {string} selector
+ * @param {string} text
+ */
 function setText(selector, text) {
   const element = document.querySelector(selector);
   if (element && element.textContent !== text) element.textContent = text;
@@ -19,7 +25,10 @@ function setText(selector, text) {
 /** @param {Response} response */
 const parse = async (response) => new DOMParser().parseFromString(await response.text(), "text/html");
 
-/** Returns a selector that finds a control again after it was replaced. @param {Element} control */
+/**
+ * Returns a selector that finds a control again after it was replaced.
+ * @param {Element} control
+ */
 function selectorOf(control) {
   return control.id
     ? `#${control.id}`
@@ -48,13 +57,18 @@ function tick() {
   }
 }
 
-/** Replaces the parts that depend on the hold, and keeps the focus. @param {HTMLFormElement} form @param {Document} page */
+/**
+ * Replaces the parts that depend on the hold, and keeps the focus.
+ * @param {HTMLFormElement} form
+ * @param {Document} page
+ */
 function show(form, page) {
   const focused = selectorOf(document.activeElement ?? form);
   const codes = form.querySelector("#codes");
   // Newer choices stay as they are, because the next update sends them.
-  for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]"))
+  for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]")) {
     part.replaceWith(page.getElementById(part.id) ?? part);
+  }
   if (codes) form.querySelector("#codes")?.replaceWith(codes);
   form.action = page.getElementById("checkout")?.getAttribute("action") ?? form.action;
   history.replaceState(null, "", form.action);
@@ -63,7 +77,11 @@ function show(form, page) {
   if (!isOutdated) startTimer();
 }
 
-/** Posts the form in the background. @param {HTMLFormElement} form @param {"update" | "extend"} action */
+/**
+ * Posts the form in the background.
+ * @param {HTMLFormElement} form
+ * @param {"update" | "extend"} action
+ */
 async function update(form, action) {
   isOutdated = isUpdating;
   if (isUpdating) return;
@@ -97,14 +115,18 @@ async function update(form, action) {
   }
 }
 
-/** Reloads the page when the payment has moved on. @param {string} state @param {number} delay */
+/**
+ * Reloads the page when the payment has moved on.
+ * @param {string} state
+ * @param {number} delay
+ */
 function poll(state, delay) {
   setTimeout(async () => {
     const response = await fetch(location.href).catch(() => null);
     const page = response?.ok && (await parse(response).catch(() => null));
-    if (page && page.querySelector("[data-wait]")?.getAttribute("data-wait") !== state)
+    if (page && page.querySelector("[data-wait]")?.getAttribute("data-wait") !== state) {
       location.replace(location.pathname + location.search);
-    else poll(state, Math.min(delay * 1.3, POLL_MS_MAX));
+    } else poll(state, Math.min(delay * 1.3, POLL_MS_MAX));
   }, delay);
 }
 
@@ -125,15 +147,17 @@ form?.addEventListener("keydown", (event) => {
     event.isComposing ||
     !(event.target instanceof HTMLInputElement) ||
     event.target.name === "code"
-  )
+  ) {
     return;
+  }
   event.preventDefault();
   (find("#checkout input:invalid") ?? find("#pay"))?.focus();
 });
 // A page from the back-forward cache shows a basket that may be paid by now.
 addEventListener("pageshow", (event) => event.persisted && form && update(form, "update"));
 
-// The link has only what was posted to it. The draft covers a reload, another language and going back from the provider.
+// The link has only what was posted to it. The draft covers a reload, another language and going back from the
+// provider.
 try {
   const draft = new URLSearchParams(sessionStorage.getItem("contact") ?? "");
   for (const name of ["name", "email", "address"]) {

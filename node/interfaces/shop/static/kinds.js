@@ -7,7 +7,9 @@ const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFr
 
 function showTotal() {
   const fields = new FormData(form);
-  let [tickets, sum, orderFees] = [0, 0, 0];
+  let tickets = 0;
+  let sum = 0;
+  let orderFees = 0;
   for (const [name, value] of fields) {
     const count = Number(value);
     if (!name.startsWith("n.") || !(count > 0)) continue;

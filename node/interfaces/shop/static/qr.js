@@ -7,22 +7,31 @@ const CODEWORDS = 70;
 const MEDIUM = { capacity: 44, format: 0x5b4b };
 const LOW = { capacity: 55, format: 0x789d };
 
-/** Multiplies in GF(256). @param {number} a @param {number} b @returns {number} */
+/**
+ * Multiplies in GF(256).
+ * @param {number} a
+ * @param {number} b
+ * @returns {number}
+ */
 function times(a, b) {
   return b === 0 ? 0 : (b & 1 ? a : 0) ^ times((a << 1) ^ (a & 0x80 ? 0x11d : 0), b >> 1);
 }
 
-/** Returns the data codewords, followed by their Reed-Solomon code. @param {string} text @param {number} capacity */
+/**
+ * Returns the data codewords, followed by their Reed-Solomon code.
+ * @param {string} text
+ * @param {number} capacity
+ */
 function codewords(text, capacity) {
   // The mode has four bits, so every byte straddles two codewords.
   const bytes = [4, text.length, ...new TextEncoder().encode(text), 0];
-  const data = bytes.slice(1).map((byte, at) => ((bytes[at] << 4) | (byte >> 4)) & 0xff);
+  const data = bytes.slice(1).map((byte, index) => ((bytes[index] << 4) | (byte >> 4)) & 0xff);
   for (let pad = 0; data.length < capacity; pad++) data.push(pad % 2 ? 0x11 : 0xec);
   let generator = [1];
   for (let root = 1; generator.length <= CODEWORDS - capacity; root = times(root, 2)) {
-    generator = [...generator, 0].map((term, at, terms) => term ^ times(terms[at - 1] ?? 0, root));
+    generator = [...generator, 0].map((term, index, terms) => term ^ times(terms[index - 1] ?? 0, root));
   }
-  const rest = Array.from({ length: CODEWORDS }, (_, at) => data[at] ?? 0);
+  const rest = Array.from({ length: CODEWORDS }, (_, index) => data[index] ?? 0);
   for (let at = 0; at < capacity; at++) {
     const lead = rest[at];
     generator.forEach((term, offset) => (rest[at + offset] ^= times(term, lead)));
@@ -30,9 +39,17 @@ function codewords(text, capacity) {
   return [...data, ...rest.slice(capacity)];
 }
 
-/** Returns 1 or 0 for a module of the fixed patterns, and -1 for data. @param {number} x @param {number} y @param {number} format */
+/**
+ * Returns 1 or 0 for a module of the fixed patterns, and -1 for data.
+ * @param {number} x
+ * @param {number} y
+ * @param {number} format
+ */
 function fixedModule(x, y, format) {
-  /** @param {number} centreX @param {number} centreY */
+  /**
+   * @param {number} centreX
+   * @param {number} centreY
+   */
   const ring = (centreX, centreY) => Math.max(Math.abs(x - centreX), Math.abs(y - centreY));
   const finder = Math.min(ring(3, 3), ring(SIDE - 4, 3), ring(3, SIDE - 4));
   const alignment = ring(SIDE - 7, SIDE - 7);
@@ -47,7 +64,10 @@ function fixedModule(x, y, format) {
   return -1;
 }
 
-/** Returns an SVG path whose strokes are the dark modules. @param {string} text */
+/**
+ * Returns an SVG path whose strokes are the dark modules.
+ * @param {string} text
+ */
 export function qrPath(text) {
   const { capacity, format } = text.length + 2 <= MEDIUM.capacity ? MEDIUM : LOW;
   const bits = codewords(text, capacity).flatMap((byte) => [...byte.toString(2).padStart(8, "0")].map(Number));

@@ -1,4 +1,4 @@
-// Keeps the page of a place up to date. It polls the cached state of the room, and asks for the visitor's own status
+// Keeps a visitor's queue page up to date. It polls the cached state of the room, and asks for the visitor's own status
 // only near the head of the queue.
 
 import { aheadInLane, aheadInRoom, fill, firstCommitment, repeatDraw, wait } from "./queue-place.js";
@@ -10,7 +10,11 @@ const [FAR_POLL_MS, NEAR_POLL_MS, STALE_MS] = [20000, 3000, 60000];
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const reveal = (/** @type {string} */ id, /** @type {unknown} */ isShown) => (element(id).hidden = !isShown);
 
-/** Leaves equal text alone, so that screen readers do not repeat it. @param {string} id @param {string} text */
+/**
+ * Leaves equal text alone, so that screen readers do not repeat it.
+ * @param {string} id
+ * @param {string} text
+ */
 function write(id, text) {
   if (element(id).textContent !== text) element(id).textContent = text;
 }
@@ -29,7 +33,8 @@ const count = (/** @type {number} */ number) => number.toLocaleString(language);
 let { room, status } = page;
 /** @type {ReturnType<typeof repeatDraw> | undefined} */
 let draw;
-let [timer, isPolling] = [0, false];
+let timer = 0;
+let isPolling = false;
 /** The lane as it was when the engine last reported the status. */
 let asked = { lane: "", atMs: 0 };
 

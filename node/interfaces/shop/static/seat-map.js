@@ -21,7 +21,11 @@ const viewer = /** @type {HTMLDetailsElement} */ (byId("seat-view"));
 const status = byId("map-status");
 const sleep = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Fetches until it succeeds. @param {string} url @param {RequestCache} [cache] */
+/**
+ * Fetches until it succeeds.
+ * @param {string} url
+ * @param {RequestCache} [cache]
+ */
 async function load(url, cache) {
   for (;;) {
     const signal = cache && AbortSignal.timeout?.(10_000);
@@ -37,12 +41,16 @@ async function load(url, cache) {
 /** @param {Seating.CompactPlan} plan */
 function decode(plan) {
   const names = new Map(data.names);
-  let [at, x, y, number] = [-1, 0, 0, 0];
+  let at = -1;
+  let x = 0;
+  let y = 0;
+  let number = 0;
   const sections = plan.sections.map((section) => {
     /** @type {number[]} */
     const positions = [];
     const next = () => {
-      const [kind, label] = [plan.kinds[++at], plan.numbers[at]];
+      const kind = plan.kinds[++at];
+      const label = plan.numbers[at];
       positions.push((x += plan.x[at]) * plan.unit * 10, (y += plan.y[at]) * plan.unit * 10, kind >> 4);
       return {
         number: typeof label === "string" ? label : String((number += label)),
@@ -131,11 +139,14 @@ function describeSection(seat) {
   canvas.style.cursor = "zoom-in";
 }
 
-/** Chooses a seat or its whole table, or undoes that. @param {number} seat */
+/**
+ * Chooses a seat or its whole table, or undoes that.
+ * @param {number} seat
+ */
 function toggle(seat) {
   if (hall.state[seat] !== FREE) return describe(seat);
   const table = hall.rows.find((row) => row.seats[seat - row.first] && data.tables.includes(row.section));
-  const seats = table?.seats.map((_, at) => table.first + at).filter((one) => hall.state[one] === FREE) ?? [seat];
+  const seats = table?.seats.map((_, index) => table.first + index).filter((one) => hall.state[one] === FREE) ?? [seat];
   const isChosen = !painter.chosen.has(seat);
   if (isChosen && new Set([...painter.chosen, ...seats]).size > offer.max) return advise(offer.texts.max);
   for (const one of seats) setChosen(one, isChosen);
@@ -143,13 +154,17 @@ function toggle(seat) {
   describe(seat);
 }
 
-/** @param {number} seat @param {boolean} isChosen */
+/**
+ * @param {number} seat
+ * @param {boolean} isChosen
+ */
 function setChosen(seat, isChosen) {
   inputs("[name=seat]")
     .find((input) => seatOf(input) === seat)
     ?.parentElement?.remove();
   if (isChosen) {
-    const [{ name, attributes, price }, at] = [facts(seat), hall.locate(seat)];
+    const { name, attributes, price } = facts(seat);
+    const at = hall.locate(seat);
     const input = element("input", {
       type: "checkbox",
       name: "seat",
@@ -164,8 +179,11 @@ function setChosen(seat, isChosen) {
   }
 }
 
-/** A standing area leads to its quantity. Seats that are too small to hit are enlarged first.
- * @param {number} seat @param {number[]} point */
+/**
+ * A standing area leads to its quantity. Seats that are too small to hit are enlarged first.
+ * @param {number} seat
+ * @param {number[]} point
+ */
 function tap(seat, [x, y]) {
   const { view, pen } = painter;
   const area = hall.areas.find(({ outline }) => pen.isPointInPath(painter.path(outline), x, y));
@@ -189,7 +207,9 @@ function showChoice() {
   const sign = (/** @type {number} */ seat) => (painter.chosen.has(seat) ? "x" : hall.state[seat] === FREE ? "o" : " ");
   const rows = hall.rows.filter((row) => seats.some((seat) => row.seats[seat - row.first]));
   checkGaps(
-    rows.flatMap((row) => row.seats.map((seat, at) => sign(row.first + at) + (seat.aisle_after ? " " : ""))).join(""),
+    rows
+      .flatMap((row) => row.seats.map((seat, index) => sign(row.first + index) + (seat.aisle_after ? " " : "")))
+      .join(""),
   );
   showView();
 }
@@ -223,8 +243,9 @@ function takeAvailability(bits) {
     }
     byte += Math.ceil(count / 8);
     const price = money(Math.min(...[...categories].map((category) => priceOf(category, section))));
-    if (count)
+    if (count) {
       notes[section] = [texts.sold_out, price][categories.size] ?? (price && fill(offer.texts.from, { price }));
+    }
   });
   const lost = inputs("[name=seat]").filter((input) => hall.state[seatOf(input)] !== FREE);
   if (lost.length) {
@@ -250,8 +271,9 @@ const keys = followKeys(painter, toggle, (seat) => {
 followPointers(painter, tap, (seat) =>
   seat >= 0 && painter.spacing < CLOSE_UP ? describeSection(seat) : describe(seat),
 );
-for (const button of form.querySelectorAll("[data-key]"))
+for (const button of form.querySelectorAll("[data-key]")) {
   button.addEventListener("click", keys[button.getAttribute("data-key") ?? ""]);
+}
 viewer.addEventListener("toggle", showView);
 form.addEventListener("change", showChoice);
 form.addEventListener("submit", () => (sentAt = performance.now()));

@@ -1,17 +1,25 @@
-// Sketches the view from a seat in perspective. A plan has no heights, so the floor is assumed to rise evenly from the front row.
+// Sketches the view from a seat in perspective. A plan has no heights, so the floor is assumed to rise evenly from the
+// front row.
 
 import { inkOn, span, write } from "./labels.js";
 
-const [WIDTH, HEIGHT, FOCAL_LENGTH] = [800, 500, 520];
-/** In metres: the distance between seats, the heights of the eyes and of a seat's back, and the nearest visible depth. */
+const WIDTH = 800;
+const HEIGHT = 500;
+const FOCAL_LENGTH = 520;
+/**
+ * In metres: the distance between seats, the heights of the eyes and of a seat's back, and the nearest visible depth.
+ */
 const [SEAT, EYES, BACK, NEAR] = [0.55, 1.3, 0.75, 0.4];
 /** Anything larger, in square metres, is a pitch: it lies flat, and its stands are steep. */
 const STAGE_AREA_MAX = 400;
 
-/** Cuts off the part of a polygon that is behind the viewer. @param {number[][]} corners Right, up and depth. */
+/**
+ * Cuts off the part of a polygon that is behind the viewer.
+ * @param {number[][]} corners Right, up and depth.
+ */
 function clip(corners) {
-  return corners.flatMap((from, at) => {
-    const to = corners[(at + 1) % corners.length];
+  return corners.flatMap((from, index) => {
+    const to = corners[(index + 1) % corners.length];
     const share = (NEAR - from[2]) / (to[2] - from[2]);
     const crossing = share > 0 && share < 1 ? [from.map((value, axis) => value + (to[axis] - value) * share)] : [];
     return from[2] >= NEAR ? [from, ...crossing] : crossing;
@@ -24,16 +32,25 @@ const project = ([right, up, depth]) => [
   HEIGHT * 0.52 - (up * FOCAL_LENGTH) / depth,
 ];
 
-/** Returns a canvas with the sketch. @param {import("./hall.js").Hall} hall @param {number} seat */
+/**
+ * Returns a canvas with the sketch.
+ * @param {import("./hall.js").Hall} hall
+ * @param {number} seat
+ */
 export function sketch(hall, seat) {
   const canvas = Object.assign(document.createElement("canvas"), { width: WIDTH, height: HEIGHT });
-  const [pen, { stage }, metres] = [canvas.getContext("2d"), hall, SEAT / hall.pitch];
+  const pen = canvas.getContext("2d");
+  const { stage } = hall;
+  const metres = SEAT / hall.pitch;
   if (!pen || !stage) return canvas;
 
   // Positions are in metres from the centre of the stage.
-  /** @param {number} x @param {number} y */
+  /**
+   * @param {number} x
+   * @param {number} y
+   */
   const place = (x, y) => [(x - stage.x) * metres, (y - stage.y) * metres];
-  const drawn = stage.outline.flatMap((x, at) => (at % 2 ? [] : [place(x, stage.outline[at + 1])]));
+  const drawn = stage.outline.flatMap((x, index) => (index % 2 ? [] : [place(x, stage.outline[index + 1])]));
   const outline =
     drawn.length > 2
       ? drawn
@@ -45,21 +62,27 @@ export function sketch(hall, seat) {
         ];
   const [halfWidth, halfDepth] = [0, 1].map((axis) => span(outline.map((corner) => corner[axis]))[1]);
   const isPitch = 4 * halfWidth * halfDepth > STAGE_AREA_MAX;
-  const places = Array.from(hall.x, (x, at) => place(x, hall.y[at]));
+  const places = Array.from(hall.x, (x, index) => place(x, hall.y[index]));
   const distances = places.map(([x, y]) =>
     isPitch ? Math.hypot(x, y) : Math.hypot(Math.max(0, Math.abs(x) - halfWidth), Math.max(0, Math.abs(y) - halfDepth)),
   );
   // Around a pitch, each direction has a front row of its own.
   const directions = places.map(([x, y]) => (isPitch ? (Math.round((Math.atan2(y, x) / Math.PI) * 60) + 60) % 120 : 0));
   const fronts = Array(120).fill(Infinity);
-  directions.forEach((direction, at) => (fronts[direction] = Math.min(fronts[direction], distances[at])));
+  directions.forEach((direction, index) => (fronts[direction] = Math.min(fronts[direction], distances[index])));
   const floors = distances.map(
-    (distance, at) => (distance - fronts[directions[at]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0),
+    (distance, index) => (distance - fronts[directions[index]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0),
   );
 
-  const [[eyeX, eyeY], eyeZ, stageZ] = [places[seat], floors[seat] + EYES, isPitch ? 0 : 0.7];
-  const [heading, tilt] = [Math.atan2(-eyeY, -eyeX), Math.atan2(eyeZ - stageZ, Math.hypot(eyeX, eyeY))];
-  /** Returns a point as the viewer sees it: right, up and depth. @param {number[]} point */
+  const [eyeX, eyeY] = places[seat];
+  const eyeZ = floors[seat] + EYES;
+  const stageZ = isPitch ? 0 : 0.7;
+  const heading = Math.atan2(-eyeY, -eyeX);
+  const tilt = Math.atan2(eyeZ - stageZ, Math.hypot(eyeX, eyeY));
+  /**
+   * Returns a point as the viewer sees it: right, up and depth.
+   * @param {number[]} point
+   */
   const see = ([x, y, z]) => {
     const ahead = (x - eyeX) * Math.cos(heading) + (y - eyeY) * Math.sin(heading);
     const right = (y - eyeY) * Math.cos(heading) - (x - eyeX) * Math.sin(heading);
@@ -69,17 +92,26 @@ export function sketch(hall, seat) {
       ahead * Math.cos(tilt) - (z - eyeZ) * Math.sin(tilt),
     ];
   };
-  /** @param {number[][]} corners @param {string} colour */
+  /**
+   * @param {number[][]} corners
+   * @param {string} colour
+   */
   const polygon = (corners, colour) => {
     pen.beginPath();
     for (const [x, y] of clip(corners.map(see)).map(project)) pen.lineTo(x, y);
     pen.fillStyle = colour;
     pen.fill();
   };
-  /** Draws an upright rounded box, such as a seat's back. Sizes are in metres.
-   * @param {number[]} top @param {number} width @param {number} height @param {string} colour */
+  /**
+   * Draws an upright rounded box, such as a seat's back. Sizes are in metres.
+   * @param {number[]} top
+   * @param {number} width
+   * @param {number} height
+   * @param {string} colour
+   */
   const upright = (top, width, height, colour) => {
-    const [[x, y], scale] = [project(top), FOCAL_LENGTH / top[2]];
+    const [x, y] = project(top);
+    const scale = FOCAL_LENGTH / top[2];
     if (top[2] < NEAR || x < -scale || x > WIDTH + scale) return;
     pen.beginPath();
     (pen.roundRect ?? pen.rect).call(pen, x - (width * scale) / 2, y, width * scale, height * scale, 0.13 * scale);
@@ -93,13 +125,14 @@ export function sketch(hall, seat) {
   light.addColorStop(1, "#12121c");
   pen.fillStyle = light;
   pen.fillRect(0, 0, WIDTH, HEIGHT);
-  if (isPitch)
+  if (isPitch) {
     polygon(
       outline.map(([x, y]) => [x * 2, y * 2, 0]),
       "#2b3038",
     );
-  outline.forEach((from, at) => {
-    const to = outline[(at + 1) % outline.length];
+  }
+  outline.forEach((from, index) => {
+    const to = outline[(index + 1) % outline.length];
     polygon(
       [
         [...from, 0],
@@ -119,7 +152,7 @@ export function sketch(hall, seat) {
   const figure = isPitch ? inkOn(surface) : "#fff";
   upright(see([0, 0, stageZ + 1.5]), 0.45, 1.5, figure);
   upright(see([0, 0, stageZ + 1.8]), 0.26, 0.27, figure);
-  const backs = places.map((point, at) => see([...point, floors[at] + BACK])).sort((a, b) => b[2] - a[2]);
+  const backs = places.map((point, index) => see([...point, floors[index] + BACK])).sort((a, b) => b[2] - a[2]);
   for (const top of backs) upright(top, SEAT * 0.88, BACK, `hsl(350 45% ${42 - 40 / (top[2] + 2)}%)`);
   write(pen, stage.label, WIDTH / 2, Math.max(30, project(see([0, 0, stageZ + 1.8]))[1] - 30), 26, "#fff", WIDTH);
   return canvas;

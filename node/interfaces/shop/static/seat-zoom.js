@@ -15,21 +15,23 @@ export function addGuides(painter) {
   painter.repaint();
 }
 
-/** Adds a thumbnail of the hall, and returns the function that marks the visible part on it. @param {Painter} painter */
+/**
+ * Adds a thumbnail of the hall, and returns the function that marks the visible part on it.
+ * @param {Painter} painter
+ */
 function overview(painter) {
   const { hall, canvas } = painter;
   const [left, top, right, bottom] = hall.box;
   const scale = 128 / Math.max(right - left, bottom - top);
-  const [picture, frame] = [
-    element("canvas", { width: (right - left) * scale, height: (bottom - top) * scale }),
-    element("i", {}),
-  ];
+  const picture = element("canvas", { width: (right - left) * scale, height: (bottom - top) * scale });
+  const frame = element("i", {});
   const box = element("div", { className: "overview", hidden: true }, picture, frame);
   const pen = /** @type {CanvasRenderingContext2D} */ (picture.getContext("2d"));
   pen.setTransform(scale, 0, 0, scale, -left * scale, -top * scale);
   pen.fillStyle = "#8888";
   if (hall.stage?.outline.length) pen.fill(new Path2D(`M${hall.stage.outline}`));
-  const [side, step] = [Math.max(hall.pitch, 2 / scale), Math.ceil(hall.size / 4000)];
+  const side = Math.max(hall.pitch, 2 / scale);
+  const step = Math.ceil(hall.size / 4000);
   for (let seat = 0; seat < hall.size; seat += step) {
     pen.fillStyle = hall.categories[hall.category[seat]].color;
     pen.fillRect(hall.x[seat] - side / 2, hall.y[seat] - side / 2, side, side);
@@ -49,7 +51,10 @@ function overview(painter) {
   };
 }
 
-/** Labels the rows that leave the canvas at its left or top edge. @param {Painter} painter */
+/**
+ * Labels the rows that leave the canvas at its left or top edge.
+ * @param {Painter} painter
+ */
 function paintRuler(painter) {
   const { pen, hall, view, theme, canvas, spacing } = painter;
   if (spacing < CLOSE_UP || !painter.isZoomed) return;
@@ -61,7 +66,8 @@ function paintRuler(painter) {
     const line = (edge - (axis ? view.y : view.x)) / view.scale;
     return hall.rows.flatMap(({ label, first, seats }) => {
       const seat =
-        first + seats.findIndex((_, at) => at > 0 && along[first + at] < line !== along[first + at - 1] < line);
+        first +
+        seats.findIndex((_, index) => index > 0 && along[first + index] < line !== along[first + index - 1] < line);
       if (seat < first) return [];
       const slope = (across[seat] - across[seat - 1]) / (along[seat] - along[seat - 1]);
       const at = (across[seat] + slope * (line - along[seat])) * view.scale + (axis ? view.x : view.y);
@@ -78,6 +84,7 @@ function paintRuler(painter) {
     pen.fillStyle = colour;
     pen.fillRect(0, 0, isTop ? canvas.width : edge + extra, isTop ? edge + extra : canvas.height);
   }
-  for (const { label, at } of marks)
+  for (const { label, at } of marks) {
     write(pen, label, isTop ? at : edge / 2, isTop ? edge / 2 : at, edge * 0.55, theme.quiet, edge * 0.9);
+  }
 }

@@ -9,15 +9,22 @@ export const offer = JSON.parse(byId("picker-data").textContent ?? "");
 /** @param {string} selector */
 export const inputs = (selector) => /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll(`input${selector}`)]);
 export const chosen = () => inputs("[name=seat]:checked");
-/** @param {string} text @param {Record<string, string | number>} values */
+/**
+ * @param {string} text
+ * @param {Record<string, string | number>} values
+ */
 export const fill = (text, values) => text.replace(/{(\w+)}/g, (_, name) => String(values[name]));
 
-/** @template {keyof HTMLElementTagNameMap} T
- * @param {T} tag @param {Partial<HTMLElementTagNameMap[T]>} properties @param {(Node | string)[]} children */
+/**
+ * @template {keyof HTMLElementTagNameMap} T
+ * @param {T} tag
+ * @param {Partial<HTMLElementTagNameMap[T]>} properties
+ * @param {(Node | string)[]} children
+ */
 export function element(tag, properties, ...children) {
-  const made = document.createElement(tag);
-  Object.assign(made, properties).append(...children);
-  return made;
+  const created = document.createElement(tag);
+  Object.assign(created, properties).append(...children);
+  return created;
 }
 
 const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFractionDigits: offer.decimals });
@@ -25,7 +32,11 @@ const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFr
 export const money = (amount) =>
   Number.isFinite(amount) ? `${amounts.format(amount / 10 ** offer.decimals)} ${offer.currency}` : "";
 
-/** Returns the all-in price of one ticket, or NaN. @param {number} category @param {number} section */
+/**
+ * Returns the all-in price of one ticket, or NaN.
+ * @param {number} category
+ * @param {number} section
+ */
 export function priceOf(category, section) {
   const { price } = offer.categories[category];
   return price?.sections.find(([known]) => known === section)?.[1] ?? price?.total ?? NaN;
@@ -40,19 +51,25 @@ export function advise(text) {
   advice.textContent = text;
 }
 
-/** Warns of a single seat that would not be left over if the party moved along its row.
- * @param {string} seats "x" for a chosen seat, "o" for an available one, and a space wherever seats are not adjacent. */
+/**
+ * Warns of a single seat that would not be left over if the party moved along its row.
+ * @param {string} seats "x" for a chosen seat, "o" for an available one, and a space wherever seats are not adjacent.
+ */
 export function checkGaps(seats) {
   const isAvoidable = (/** @type {string} */ run) => run.split("x").includes("o") && run.replaceAll("x", "").length > 1;
   advise(seats.split(" ").some(isAvoidable) ? offer.texts.single : "");
 }
 
 function showTotal() {
-  const [[area], [quantity]] = [inputs("[name=category]:checked"), inputs("[name=quantity]")];
+  const [area] = inputs("[name=category]:checked");
+  const [quantity] = inputs("[name=quantity]");
   const tickets = area ? Array.from({ length: Math.min(Number(quantity.value), offer.max) }, () => area) : chosen();
-  let [total, once, isRange] = [0, 0, false];
+  let total = 0;
+  let once = 0;
+  let isRange = false;
   for (const { dataset, value } of tickets) {
-    const [category, section] = [Number(dataset.category), area ? Number(dataset.section) : parseInt(value)];
+    const category = Number(dataset.category);
+    const section = area ? Number(dataset.section) : parseInt(value);
     const { price } = offer.categories[category];
     total += priceOf(category, section) - (price?.once ?? 0);
     once = Math.max(once, price?.once ?? 0);

@@ -49,15 +49,17 @@ for (const control of document.querySelectorAll("[data-auto-submit] [name]")) {
   if (
     control instanceof HTMLElement &&
     location.hash === `#focus-${encodeURIComponent(control.getAttribute("name") ?? "")}`
-  )
+  ) {
     control.focus();
+  }
 }
 
 addEventListener("submit", (event) => {
   const form = /** @type {HTMLFormElement} */ (event.target);
   // The form of a public page has no idempotency key, so a double click would count twice.
-  if (form.matches("[method=post]") && form.querySelector(".busy") && !form.elements.namedItem("_key"))
+  if (form.matches("[method=post]") && form.querySelector(".busy") && !form.elements.namedItem("_key")) {
     event.preventDefault();
+  }
   if (event.defaultPrevented) return;
   event.submitter?.classList.add("busy");
   // A form that downloads a file never leaves the page.

@@ -1,11 +1,14 @@
 // The service worker of ticket pages. It shows the copy that ticket.js saved if the network fails or is slow.
 
 const CACHE = "tickets";
-const PATIENCE_MS = 2500;
+const TIMEOUT_MS = 2500;
 
 /** @typedef {Event & { request: Request, respondWith(response: Promise<Response>): void }} FetchEvent */
 
-/** @param {Request} request @param {string} path */
+/**
+ * @param {Request} request
+ * @param {string} path
+ */
 async function respond(request, path) {
   const cache = await caches.open(CACHE);
   const saved = await cache.match(path, { ignoreVary: true });
@@ -20,7 +23,7 @@ async function respond(request, path) {
     },
     () => saved,
   );
-  return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS)).then(() => saved)]);
+  return Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS)).then(() => saved)]);
 }
 
 /** Lists the saved tickets in the layout of the newest. The shop has already escaped all of this markup. */
@@ -50,6 +53,7 @@ addEventListener("fetch", (untyped) => {
   const path = new URL(event.request.url).pathname;
   const isTicket = event.request.mode === "navigate" && /\/t\/[^/]+$/.test(path);
   if (isTicket || path.startsWith("/a/")) event.respondWith(respond(event.request, path));
-  else if (event.request.mode === "navigate" && /\/(orders|o\/[^/]+)$/.test(path))
+  else if (event.request.mode === "navigate" && /\/(orders|o\/[^/]+)$/.test(path)) {
     event.respondWith(fetch(event.request).catch(listSaved));
+  }
 });

@@ -1,9 +1,15 @@
 // Computes a ticket's rotating code (RFC 6238). It has its own SHA-1, because pages without HTTPS get no Web Crypto.
 
-/** @param {number} word @param {number} by */
+/**
+ * @param {number} word
+ * @param {number} by
+ */
 const rotate = (word, by) => (word << by) | (word >>> (32 - by));
 
-/** Hashes a message of big-endian 32-bit words (FIPS 180-4). @param {number[]} message */
+/**
+ * Hashes a message of big-endian 32-bit words (FIPS 180-4).
+ * @param {number[]} message
+ */
 function sha1(message) {
   const words = [...message, 1 << 31, 0];
   while (words.length % 16 !== 15) words.push(0);
@@ -22,20 +28,25 @@ function sha1(message) {
       ];
       [a, b, c, d, e] = [(rotate(a, 5) + rounds[Math.floor(step / 20)] + e + block[step]) | 0, a, rotate(b, 30), c, d];
     }
-    state = state.map((word, at) => (word + [a, b, c, d, e][at]) | 0);
+    state = state.map((word, index) => (word + [a, b, c, d, e][index]) | 0);
   }
   return state;
 }
 
-/** @param {string} pattern @param {string} key In hexadecimal. @param {number} periodMs @param {number} nowMs */
+/**
+ * @param {string} pattern
+ * @param {string} key In hexadecimal.
+ * @param {number} periodMs
+ * @param {number} nowMs
+ */
 export function rotatingCode(pattern, key, periodMs, nowMs) {
   const counter = Math.floor(nowMs / periodMs);
   /** @param {number} mask */
   const padded = (mask) =>
-    Array.from({ length: 16 }, (_, at) => parseInt(key.slice(8 * at, 8 * at + 8).padEnd(8, "0"), 16) ^ mask);
+    Array.from({ length: 16 }, (_, index) => parseInt(key.slice(8 * index, 8 * index + 8).padEnd(8, "0"), 16) ^ mask);
   const hash = new DataView(new ArrayBuffer(20));
-  sha1([...padded(0x5c5c5c5c), ...sha1([...padded(0x36363636), 0, counter])]).forEach((word, at) =>
-    hash.setInt32(4 * at, word),
+  sha1([...padded(0x5c5c5c5c), ...sha1([...padded(0x36363636), 0, counter])]).forEach((word, index) =>
+    hash.setInt32(4 * index, word),
   );
   const password = (hash.getUint32(hash.getUint8(19) & 15) & 0x7fffffff) % 1e8;
   return pattern

@@ -21,16 +21,18 @@ function soften(light, sigma, stride) {
   const [total, result] = [weights.reduce((a, b) => a + b), new Float32Array(light.length)];
   weights.forEach((weight, tap) => {
     const [shift, share] = [(tap - radius) * stride, weight / total];
-    for (let at = Math.max(0, -shift), end = light.length - Math.max(0, shift); at < end; at++)
+    for (let at = Math.max(0, -shift), end = light.length - Math.max(0, shift); at < end; at++) {
       result[at] += share * light[at + shift];
+    }
   });
   return result;
 }
 
 /**
  * Returns a frame that is aimed at the square `picture.aim` (centre and side), or at the whole picture. Seen from the
- * front, the square is `size` pixels wide. It is rotated by `turn` degrees, and tilted by `tilt` degrees about a line at
- * `axis` degrees. `curl` bends it, `stripes` is a screen's moiré, and `noise` and `softness` are standard deviations.
+ * front, the square is `size` pixels wide. It is rotated by `turn` degrees, and tilted by `tilt` degrees about a line
+ * at `axis` degrees. `curl` bends it, `stripes` is a screen's moiré, and `noise` and `softness` are standard
+ * deviations.
  */
 export function film(picture, options = {}) {
   const { width = 640, height = 480, size = 290, turn = 0, tilt = 0, axis = 0, curl = 0, seed = 1 } = options;

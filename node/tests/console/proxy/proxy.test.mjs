@@ -44,13 +44,13 @@ after(() => Promise.all([browser?.close(), node?.kill()]));
 /** Opens a tab that must request nothing outside `base`, and must get only secure cookies. */
 async function visit(base, work) {
   const context = await browser.newContext({ ignoreHTTPSErrors: true, locale: "en-GB" });
-  const faults = [];
+  const errors = [];
   context.setDefaultTimeout(PATIENCE_MS);
-  context.on("weberror", (error) => faults.push(error.error().stack));
+  context.on("weberror", (error) => errors.push(error.error().stack));
   context.on(
     "request",
     (request) =>
-      [base, "data:", "blob:"].some((start) => request.url().startsWith(start)) || faults.push(request.url()),
+      [base, "data:", "blob:"].some((start) => request.url().startsWith(start)) || errors.push(request.url()),
   );
   try {
     await work(await context.newPage());
@@ -59,7 +59,7 @@ async function visit(base, work) {
       [true],
       "all cookies are secure",
     );
-    assert.deepEqual(faults, []);
+    assert.deepEqual(errors, []);
   } finally {
     await context.close();
   }
@@ -133,8 +133,9 @@ for (const [start, site] of [
       until(`the shops handle ${expected} forms`, async () => {
         await new Promise((resolve) => setTimeout(resolve, 500));
         const earlier = await handled();
-        for (let sent = 0; sent < 4; sent++)
+        for (let sent = 0; sent < 4; sent++) {
           assert.equal(await status(`${SHOP}/en/sign-out`, { method: "POST", body: "a=1" }), 303);
+        }
         return (await handled()).every((count, at) => count - earlier[at] === expected[at]);
       });
     await formsReach(2, 2);

@@ -1,7 +1,7 @@
-// Calendar days as text, such as 2027-01-31. The API reads them on each venue's clocks.
+// Calendar days as text, such as 2027-01-31. The API reads them in each venue's time zone.
 
 import { now } from "../api.js";
-import { clockAt, ownZone } from "../text.js";
+import { browserZone, toLocalTime } from "../text.js";
 
 /** @type {Record<string, number[]>} The length of each period in months, and how many such periods ago it was. */
 export const PERIODS = {
@@ -16,14 +16,22 @@ export const PERIODS = {
 /** @param {number} ms */
 const dayOf = (ms) => new Date(ms).toISOString().slice(0, 10);
 
-export const today = (zone = ownZone) => clockAt(now(), zone).slice(0, 10);
+export const today = (zone = browserZone) => toLocalTime(now(), zone).slice(0, 10);
 
-/** @param {string} day @param {number} count */
+/**
+ * @param {string} day
+ * @param {number} count
+ */
 export const addDays = (day, count) => dayOf(Date.parse(day) + count * 86400000);
 
-/** Returns the first and last day of a period. @param {string} name @param {string} day Today. */
+/**
+ * Returns the first and last day of a period.
+ * @param {string} name
+ * @param {string} day Today.
+ */
 export function periodDays(name, day) {
-  const [[length, ago], [year, month]] = [PERIODS[name], day.split("-").map(Number)];
+  const [length, ago] = PERIODS[name];
+  const [year, month] = day.split("-").map(Number);
   const first = (Math.floor((month - 1) / length) - ago) * length;
   return { from: dayOf(Date.UTC(year, first, 1)), until: dayOf(Date.UTC(year, first + length, 0)) };
 }

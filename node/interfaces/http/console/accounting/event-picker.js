@@ -1,8 +1,8 @@
 // The dialog in which the events of a report are chosen.
 
-import { ask, submit } from "../ask.js";
-import { check, h, input, quiet } from "../dom.js";
-import { dated, t } from "../text.js";
+import { formDialog, submit } from "../ask.js";
+import { check, h, input, mutedText } from "../dom.js";
+import { nameWithDate, t } from "../text.js";
 
 /** More IDs exceed the URL length that proxies accept. */
 const CHOSEN_MAX = 300;
@@ -10,13 +10,16 @@ const CHOSEN_MAX = 300;
 /** @param {Element} within */
 const boxesIn = (within) => [...within.querySelectorAll("input")];
 
-/** @param {Api["EventEntry"][]} events One event or one series. @param {number[]} chosen */
+/**
+ * @param {Api["EventEntry"][]} events One event or one series.
+ * @param {number[]} chosen
+ */
 function group(events, chosen) {
   const dates = h(
     "div",
     {},
     events.map((event) =>
-      check(dated(event.name, event.starts_at_local), String(event.event_id), chosen.includes(event.event_id)),
+      check(nameWithDate(event.name, event.starts_at_local), String(event.event_id), chosen.includes(event.event_id)),
     ),
   );
   if (events.length === 1) return dates;
@@ -38,7 +41,11 @@ function group(events, chosen) {
   );
 }
 
-/** @param {Api["EventEntry"][]} events @param {number[]} chosen @param {(filter: {events?: string, series?: number}) => void} done */
+/**
+ * @param {Api["EventEntry"][]} events
+ * @param {number[]} chosen
+ * @param {(filter: {events?: string, series?: number}) => void} done
+ */
 export function pickEvents(events, chosen, done) {
   /** @type {Map<number, Api["EventEntry"][]>} */
   const bySeries = new Map();
@@ -51,17 +58,17 @@ export function pickEvents(events, chosen, done) {
   const oninput = ({ target }) =>
     groups.forEach((one) => (one.hidden = !one.textContent?.toLowerCase().includes(target.value.trim().toLowerCase())));
   const fields = [
-    quiet(t("accounting.pick.hint")),
+    mutedText(t("accounting.pick.hint")),
     groups.length > 6 && input(t("find"), "", { type: "search", oninput }),
     h("div", { class: "accounting-events" }, groups),
   ];
-  ask(
+  formDialog(
     t("accounting.pick"),
     fields,
-    async (given) => {
-      const ids = Object.keys(given);
+    async (formData) => {
+      const ids = Object.keys(formData);
       const series = [...bySeries.values()].find(
-        (members) => members.length === ids.length && members.every(({ event_id }) => event_id in given),
+        (members) => members.length === ids.length && members.every(({ event_id }) => event_id in formData),
       );
       if (series && series.length > 1) return done({ series: series[0].event_id });
       if (ids.length > CHOSEN_MAX) throw new Error(t("accounting.pick.many", { count: CHOSEN_MAX }));

@@ -1,7 +1,7 @@
 // The accounting report on screen: a statement for each currency, then its rows.
 
 import { panel, stats } from "../components.js";
-import { h, link, quiet } from "../dom.js";
+import { h, link, mutedText } from "../dom.js";
 import { records, table } from "../table.js";
 import { decimal, language, number, t, time } from "../text.js";
 
@@ -11,20 +11,30 @@ const ROWS_SHOWN = 500;
 const TABLE_AMOUNTS = ["sales", "refunds", "gross", "tax", "net"];
 const MONTH = new Intl.DateTimeFormat(language, { year: "numeric", month: "long", timeZone: "UTC" });
 
-/** @param {Sums} sums @param {boolean} namesCurrency */
+/**
+ * @param {Sums} sums
+ * @param {boolean} namesCurrency
+ */
 function statement(sums, namesCurrency) {
   const amount = (/** @type {string} */ name) => decimal(sums[name], sums.currency);
   const label = (/** @type {string} */ name) => t(`accounting.${name}`);
-  /** @param {string} text @param {string} value */
-  const line = (text, value, look = "") => h("div", { class: `line ${look}` }, h("dt", {}, text), h("dd", {}, value));
-  const always = (/** @type {string} */ name, look = "") => line(label(name), amount(name), look);
+  /**
+   * @param {string} text
+   * @param {string} value
+   */
+  const line = (text, value, className = "") =>
+    h("div", { class: `line ${className}` }, h("dt", {}, text), h("dd", {}, value));
+  const always = (/** @type {string} */ name, className = "") => line(label(name), amount(name), className);
   const ifAny = (/** @type {string} */ name) => Number(sums[name]) !== 0 && always(name);
   const taxes = Object.keys(sums)
     .filter((name) => name.startsWith("tax_") && Number(sums[name]) !== 0)
     .map((name) =>
       line(t("account.tax", { which: name.split("_")[1] }), decimal(`-${sums[name]}`.replace("--", ""), sums.currency)),
     );
-  /** @param {string} name @param {Child[]} lines */
+  /**
+   * @param {string} name
+   * @param {Child[]} lines
+   */
   const part = (name, ...lines) => h("div", {}, h("h3", {}, label(name)), h("dl", {}, lines));
   return [
     !namesCurrency &&
@@ -58,7 +68,13 @@ function statement(sums, namesCurrency) {
 export const statements = (report) =>
   records(report, report.totals_by_currency).map((sums, _, all) => statement(sums, all.length > 1));
 
-/** Names a performance in a table. @param {string} name @param {string | null | undefined} at @param {string} zone @param {string} href */
+/**
+ * Names a performance in a table.
+ * @param {string} name
+ * @param {string | null | undefined} at
+ * @param {string} zone
+ * @param {string} href
+ */
 export const performance = (name, at, zone, href) =>
   h("span", { class: "accounting-event" }, link(name, href), at && h("small", {}, time(at, zone, "start")));
 
@@ -80,7 +96,8 @@ export function breakdown(report) {
     `#${t("column.tickets")}`,
     ...TABLE_AMOUNTS.map((name) => `#${t(`accounting.${name}`)}`),
   ];
-  const [rows, all] = [records(report, report.rows.slice(0, ROWS_SHOWN)), report.rows_in_all ?? 0];
+  const rows = records(report, report.rows.slice(0, ROWS_SHOWN));
+  const all = report.rows_in_all ?? 0;
   return [
     records(report, report.totals_by_currency).map((sums) =>
       table(
@@ -90,6 +107,6 @@ export function breakdown(report) {
         [t("total"), ...cells(sums)],
       ),
     ),
-    all > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all })),
+    all > ROWS_SHOWN && mutedText(t("first.of", { shown: ROWS_SHOWN, all })),
   ];
 }

@@ -9,7 +9,10 @@ const GONE_MS = 3000;
 /** A verdict stays for at least this long before the next code replaces it. */
 const VERDICT_MS = 700;
 
-/** Returns the part of a code that does not rotate. @param {string} text */
+/**
+ * Returns the part of a code that does not rotate.
+ * @param {string} text
+ */
 const ticketOf = (text) => /^(\d+-\d+-\d+-[0-9a-f]{6})\.\d+\.\d+$/.exec(text)?.[1] ?? text;
 
 export class Aim {
@@ -20,13 +23,15 @@ export class Aim {
 
   /**
    * Takes the codes of the next frame, and returns the one to check in, if any.
-   * @param {Code[]} codes With positions relative to the frame's centre. @param {number} atMs
+   * @param {Code[]} codes With positions relative to the frame's centre.
+   * @param {number} atMs
    */
   next(codes, atMs) {
     const frame = ++this.#frame;
     // Time alone is no proof that a code has left: the page may have been busy or hidden.
-    for (const [ticket, last] of this.#seen)
+    for (const [ticket, last] of this.#seen) {
       if (atMs - last.atMs > GONE_MS && frame - last.frame > TURNS) this.#seen.delete(ticket);
+    }
     for (const { text, x, y } of codes) {
       this.#seen.set(ticketOf(text), {
         text,

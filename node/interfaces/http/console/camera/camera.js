@@ -18,14 +18,22 @@ const PROBLEMS = {
 
 /**
  * Starts the camera. No frame is read while `onCode` runs.
- * @param {HTMLVideoElement} video @param {{ onCode: (text: string) => unknown, onState: (state: State) => unknown }} listeners
+ * @param {HTMLVideoElement} video
+ * @param {{ onCode: (text: string) => unknown, onState: (state: State) => unknown }} listeners
  */
 export function watchCamera(video, { onCode, onState }) {
   const aim = new Aim();
-  /** The current use of the camera. A replaced one ends at its next step. @type {{ track?: MediaStreamTrack }} */
+  /**
+   * The current use of the camera. A replaced one ends at its next step.
+   * @type {{ track?: MediaStreamTrack }}
+   */
   let current = {};
 
-  /** Returns when the use is replaced or the camera is lost. @param {typeof current} use @param {Reader} reader */
+  /**
+   * Returns when the use is replaced or the camera is lost.
+   * @param {typeof current} use
+   * @param {Reader} reader
+   */
   async function watch(use, reader) {
     const stream = await navigator.mediaDevices.getUserMedia(CONSTRAINTS);
     const track = (use.track = stream.getVideoTracks()[0]);
@@ -55,7 +63,8 @@ export function watchCamera(video, { onCode, onState }) {
     stop();
     document.addEventListener("visibilitychange", start);
     if (document.hidden) return;
-    const [use, reader] = [current, new Reader()];
+    const use = current;
+    const reader = new Reader();
     const problem = await watch(use, reader).catch((error) => (isSecureContext ? PROBLEMS[error.name] : "insecure"));
     use.track?.stop();
     reader.close();

@@ -3,7 +3,7 @@
 import { findCorners, span } from "./finders.js";
 import { grids, samples } from "./grid.js";
 import { blur, invert, threshold, toGrey } from "./image.js";
-import { readSymbol, sideOf, VERSION_MAX } from "./symbol.js";
+import { VERSION_MAX, readSymbol, sideOf } from "./symbol.js";
 
 /** @import { Finder } from "./finders.js" */
 /** @import { Grey, Point } from "./image.js" */
@@ -12,7 +12,10 @@ import { readSymbol, sideOf, VERSION_MAX } from "./symbol.js";
 /** After this many unreadable candidates, the next frame is the better bet. */
 const FAILURES_MAX = 3;
 
-/** The ways to look at a frame. `reach` is the threshold's radius, as a part of the frame. @type {{ filter: (image: Grey) => Grey, reach: number }[]} */
+/**
+ * The ways to look at a frame. `reach` is the threshold's radius, as a part of the frame.
+ * @type {{ filter: (image: Grey) => Grey, reach: number }[]}
+ */
 const PASSES = [
   { filter: (image) => image, reach: 1 / 24 },
   // Sensor noise in dim light.
@@ -28,7 +31,10 @@ const PASSES = [
 /** The number of frames after which every pass has had its turn. */
 export const TURNS = PASSES.length - 1;
 
-/** @param {Grey} image @param {Finder[]} corners */
+/**
+ * @param {Grey} image
+ * @param {Finder[]} corners
+ */
 function read(image, corners) {
   const estimate = (span(corners) - 10) / 4;
   const nearest = Math.round(estimate);
@@ -47,7 +53,8 @@ function read(image, corners) {
 
 /**
  * Returns the codes in a frame. Each frame gets the first pass and, if that finds nothing, one of the others in turn.
- * @param {{ width: number, height: number, data: Uint8ClampedArray }} frame In RGBA. @param {number} turn The frame's number.
+ * @param {{ width: number, height: number, data: Uint8ClampedArray }} frame In RGBA.
+ * @param {number} turn The frame's number.
  */
 export function decode(frame, turn) {
   const grey = toGrey(frame);

@@ -1,23 +1,39 @@
 // Finds the three nested squares in the corners of QR codes, the finder patterns, in an image of dark marks.
 
 /** @import { Grey, Point } from "./image.js" */
-/** @typedef {Point & { size: number, flaw: number }} Finder `size` is a module's side in pixels. A perfect pattern has no `flaw`. */
+/**
+ * @typedef {Point & { size: number, flaw: number }} Finder `size` is a module's side in pixels. A perfect pattern has
+ *   no `flaw`.
+ */
 
 /** These bound the work for a frame that is full of patterns. */
 const [MEASUREMENTS_MAX, FINDERS_MAX, CORNERS_MAX] = [1500, 18, 12];
-const RAYS = Array.from({ length: 32 }, (_, at) => ({
-  x: Math.cos((at * Math.PI) / 16),
-  y: Math.sin((at * Math.PI) / 16),
+const RAYS = Array.from({ length: 32 }, (_, index) => ({
+  x: Math.cos((index * Math.PI) / 16),
+  y: Math.sin((index * Math.PI) / 16),
 }));
 
-/** Returns twice the area of a triangle, positive if it runs clockwise on the screen. @param {Point} a @param {Point} b @param {Point} c */
+/**
+ * Returns twice the area of a triangle, positive if it runs clockwise on the screen.
+ * @param {Point} a
+ * @param {Point} b
+ * @param {Point} c
+ */
 export const cross = (a, b, c) => (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x);
-/** @param {Point} a @param {Point} b */
+/**
+ * @param {Point} a
+ * @param {Point} b
+ */
 const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
 
 /**
- * Returns whether five runs are in the ratio 1:1:3:1:1. It compares pairs of runs, which spreading ink and glare leave alone.
- * @param {number} a @param {number} b @param {number} c @param {number} d @param {number} e
+ * Returns whether five runs are in the ratio 1:1:3:1:1. It compares pairs of runs, which spreading ink and glare leave
+ * alone.
+ * @param {number} a
+ * @param {number} b
+ * @param {number} c
+ * @param {number} d
+ * @param {number} e
  */
 function isFinderRatio(a, b, c, d, e) {
   const unit = (a / 2 + b + c + d + e / 2) / 6;
@@ -36,7 +52,10 @@ function isFinderRatio(a, b, c, d, e) {
 
 /**
  * Returns the distances to the next three edges from a dark point.
- * @param {Grey} marks @param {Point} from @param {Point} ray @param {number} size A module's expected side.
+ * @param {Grey} marks
+ * @param {Point} from
+ * @param {Point} ray
+ * @param {number} size A module's expected side.
  */
 function edges({ width, height, data }, from, ray, size) {
   const found = [];
@@ -52,7 +71,10 @@ function edges({ width, height, data }, from, ray, size) {
 
 /**
  * Crosses a pattern along a ray. Returns the radius of the middle of its outer ring, and how far ahead the centre is.
- * @param {Grey} marks @param {Point} from @param {number} ray An index in the first half of RAYS. @param {number} size
+ * @param {Grey} marks
+ * @param {Point} from
+ * @param {number} ray An index in the first half of RAYS.
+ * @param {number} size
  */
 function chord(marks, from, ray, size) {
   const ahead = edges(marks, from, RAYS[ray], size);
@@ -67,17 +89,26 @@ function chord(marks, from, ray, size) {
       ahead[1] - ahead[0],
       ahead[2] - ahead[1],
     )
-  )
+  ) {
     return undefined;
+  }
   return {
     radius: (ahead[1] + ahead[2] + behind[1] + behind[2]) / 4,
     shift: (ahead[1] + ahead[2] - behind[1] - behind[2]) / 4,
   };
 }
 
-/** Measures a pattern in all directions. @param {Grey} marks @param {Point} from @param {number} size @returns {Finder | undefined} */
+/**
+ * Measures a pattern in all directions.
+ * @param {Grey} marks
+ * @param {Point} from
+ * @param {number} size
+ * @returns {Finder | undefined}
+ */
 function measure(marks, from, size) {
-  let [{ x, y }, squares, misses] = [from, 0, 0];
+  let { x, y } = from;
+  let squares = 0;
+  let misses = 0;
   const count = RAYS.length / 2;
   for (let ray = 0; ray < count; ray++) {
     const found = chord(marks, from, ray, size);
@@ -91,7 +122,10 @@ function measure(marks, from, size) {
   return { x, y, size: Math.sqrt((Math.PI * squares) / (count - misses) / 36), flaw: misses / count };
 }
 
-/** Returns the clearest finder patterns. @param {Grey} marks */
+/**
+ * Returns the clearest finder patterns.
+ * @param {Grey} marks
+ */
 function findPatterns(marks) {
   const { width, height, data } = marks;
   /** @type {Finder[]} */
@@ -112,9 +146,11 @@ function findPatterns(marks) {
           starts[at + 4] - starts[at + 3],
           starts[at + 5] - starts[at + 4],
         )
-      )
+      ) {
         continue;
-      const [point, size] = [{ x: (starts[at + 2] + starts[at + 3] - 1) / 2, y }, (starts[at + 5] - starts[at]) / 7];
+      }
+      const point = { x: (starts[at + 2] + starts[at + 3] - 1) / 2, y };
+      const size = (starts[at + 5] - starts[at]) / 7;
       const upright = chord(marks, point, RAYS.length / 4, size);
       if (!upright) continue;
       measurements++;
@@ -127,15 +163,24 @@ function findPatterns(marks) {
   return finders.sort((a, b) => a.flaw - b.flaw || b.size - a.size).slice(0, FINDERS_MAX);
 }
 
-/** Returns the number of modules between two finder patterns of a code. This holds in any perspective. @param {Finder[]} corners */
+/**
+ * Returns the number of modules between two finder patterns of a code. This holds in any perspective.
+ * @param {Finder[]} corners
+ */
 export const span = ([a, b, c]) => Math.sqrt(cross(a, b, c)) / Math.cbrt(a.size * b.size * c.size);
 
 /**
- * Returns how far the line of alternating modules between two patterns is from having one edge for each module, from 0 to 1.
- * @param {Grey} marks @param {Finder} a @param {Finder} b @param {Finder} third @param {number} modules
+ * Returns how far the line of alternating modules between two patterns is from having one edge for each module, from 0
+ * to 1.
+ * @param {Grey} marks
+ * @param {Finder} a
+ * @param {Finder} b
+ * @param {Finder} third
+ * @param {number} modules
  */
 function timingFlaw({ width, data }, a, b, third, modules) {
-  let [changes, last] = [0, 1];
+  let changes = 0;
+  let last = 1;
   for (let along = 0; along <= 1; along += 1 / (3 * modules)) {
     const inwards = ((3 / modules) * (a.size + (b.size - a.size) * along)) / Math.cbrt(a.size * third.size ** 2);
     const mark =
@@ -149,14 +194,19 @@ function timingFlaw({ width, data }, a, b, third, modules) {
   return Math.min(1, Math.abs(changes / (modules - 6) - 1));
 }
 
-/** Returns the likeliest sets of a top left, top right and bottom left pattern. @param {Grey} marks */
+/**
+ * Returns the likeliest sets of a top left, top right and bottom left pattern.
+ * @param {Grey} marks
+ */
 export function findCorners(marks) {
   const finders = findPatterns(marks);
   const sets = [];
   for (const a of finders) {
     for (const b of finders) {
       for (const c of finders.filter((third) => cross(a, b, third) > 0)) {
-        const [top, left, modules] = [distance(a, b), distance(a, c), span([a, b, c])];
+        const top = distance(a, b);
+        const left = distance(a, c);
+        const modules = span([a, b, c]);
         const skew = 1 - (2 * cross(a, b, c)) / (top ** 2 + left ** 2);
         const growth = Math.max(a.size, b.size, c.size) / Math.min(a.size, b.size, c.size) - 1;
         if (skew > 0.35 || growth > 1 || modules < 12 || modules > 100) continue;

@@ -11,7 +11,13 @@ import { alignmentLines, hasAlignment, sideOf } from "./symbol.js";
 /** The modules between two points at which `focus` adjusts a grid. */
 const FOCUS_STEP = 6;
 
-/** Returns the grid of a flat code. @param {Point[]} corners @param {number[]} depths Their relative distances from the camera. @param {number} side @returns {Grid} */
+/**
+ * Returns the grid of a flat code.
+ * @param {Point[]} corners
+ * @param {number[]} depths Their relative distances from the camera.
+ * @param {number} side
+ * @returns {Grid}
+ */
 function perspective([a, b, c], depths, side) {
   return (column, row) => {
     const ofA = (side - 1 - column - row) * depths[0];
@@ -24,7 +30,12 @@ function perspective([a, b, c], depths, side) {
   };
 }
 
-/** Returns the offset with the highest score. @param {number} reach @param {number} step @param {(x: number, y: number) => number} score */
+/**
+ * Returns the offset with the highest score.
+ * @param {number} reach
+ * @param {number} step
+ * @param {(x: number, y: number) => number} score
+ */
 function search(reach, step, score) {
   let best = { x: 0, y: 0, score: -Infinity };
   for (let y = -reach; y <= reach; y += step) {
@@ -38,12 +49,23 @@ function search(reach, step, score) {
 
 /**
  * Returns how many modules an alignment pattern is from its place in the grid, or no offset if it is not found.
- * @param {Grey} image @param {Grid} grid @param {number} column @param {number} row @param {number} reach @returns {Point}
+ * @param {Grey} image
+ * @param {Grid} grid
+ * @param {number} column
+ * @param {number} row
+ * @param {number} reach
+ * @returns {Point}
  */
 function findAlignment(image, grid, column, row, reach) {
-  /** Compares 25 modules with the pattern, which has a ring of 8 light ones. @param {number} right @param {number} down */
+  /**
+   * Compares 25 modules with the pattern, which has a ring of 8 light ones.
+   * @param {number} right
+   * @param {number} down
+   */
   function compare(right, down) {
-    let [sum, squares, ring] = [0, 0, 0];
+    let sum = 0;
+    let squares = 0;
+    let ring = 0;
     for (let y = -2; y <= 2; y++) {
       for (let x = -2; x <= 2; x++) {
         const value = brightness(image, grid(column + right + x, row + down + y));
@@ -61,7 +83,13 @@ function findAlignment(image, grid, column, row, reach) {
   return { x: rough.x + fine.x, y: rough.y + fine.y };
 }
 
-/** Moves a grid by offsets that are known where some rows and columns cross. @param {Grid} grid @param {number[]} lines @param {Point[][]} offsets @returns {Grid} */
+/**
+ * Moves a grid by offsets that are known where some rows and columns cross.
+ * @param {Grid} grid
+ * @param {number[]} lines
+ * @param {Point[][]} offsets
+ * @returns {Grid}
+ */
 function bend(grid, lines, offsets) {
   /** @param {number} at */
   function cell(at) {
@@ -85,20 +113,26 @@ function bend(grid, lines, offsets) {
 }
 
 /**
- * Moves each part of a grid to where the contrast is highest, which is on the centres of modules. It works outwards from
- * the finder patterns, and each part starts at its neighbours' offset, so it follows a curve without slipping by a module.
- * @param {Grey} image @param {Grid} grid @param {number} side
+ * Moves each part of a grid to where the contrast is highest, which is on the centres of modules. It works outwards
+ * from the finder patterns, and each part starts at its neighbours' offset, so it follows a curve without slipping by a
+ * module.
+ * @param {Grey} image
+ * @param {Grid} grid
+ * @param {number} side
  */
 function focus(image, grid, side) {
   const last = Math.round((side - 7) / FOCUS_STEP);
-  const lines = Array.from({ length: last + 1 }, (_, at) => 3 + Math.round((at * (side - 7)) / last));
+  const lines = Array.from({ length: last + 1 }, (_, index) => 3 + Math.round((index * (side - 7)) / last));
   const parts = lines.flatMap((_, top) =>
     lines.map((_, left) => ({ left, top, rank: Math.min(left + top, last - left + top, left + last - top) })),
   );
   const offsets = lines.map(() => /** @type {Point[]} */ ([]));
   const values = new Float32Array(49);
   for (const { left, top } of parts.sort((a, b) => a.rank - b.rank)) {
-    /** @param {number} right @param {number} down */
+    /**
+     * @param {number} right
+     * @param {number} down
+     */
     const contrast = (right, down) => {
       let sum = 0;
       for (let at = 0; at < 49; at++) {
@@ -129,9 +163,17 @@ function focus(image, grid, side) {
   return bend(grid, lines, offsets);
 }
 
-/** Yields grids to try, the cheapest first. @param {Grey} image @param {Finder[]} corners @param {number} version @returns {Generator<Grid>} */
+/**
+ * Yields grids to try, the cheapest first.
+ * @param {Grey} image
+ * @param {Finder[]} corners
+ * @param {number} version
+ * @returns {Generator<Grid>}
+ */
 export function* grids(image, corners, version) {
-  const [side, lines, [a, b, c]] = [sideOf(version), alignmentLines(version), corners];
+  const side = sideOf(version);
+  const lines = alignmentLines(version);
+  const [a, b, c] = corners;
   // The area of a module falls with the cube of its depth.
   let flat = perspective(
     corners,
@@ -159,11 +201,16 @@ export function* grids(image, corners, version) {
   yield focus(image, bend(flat, lines, offsets), side);
 }
 
-/** Yields the modules, with 1 for dark: as they appear, then sharpened for a camera that is out of focus. @param {Grey} image @param {Grid} grid @param {number} side */
+/**
+ * Yields the modules, with 1 for dark: as they appear, then sharpened for a camera that is out of focus.
+ * @param {Grey} image
+ * @param {Grid} grid
+ * @param {number} side
+ */
 export function* samples(image, grid, side) {
   const width = side + 2;
   const data = new Uint8Array(width * width).map(
-    (_, at) => brightness(image, grid((at % width) - 1, Math.floor(at / width) - 1)) + 0.5,
+    (_, index) => brightness(image, grid((index % width) - 1, Math.floor(index / width) - 1)) + 0.5,
   );
   const means = blur({ width, height: width, data }, 4).data;
   for (const sharpening of [0.05, 0.5]) {

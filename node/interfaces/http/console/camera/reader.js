@@ -4,29 +4,45 @@
 import { decode } from "./decode.js";
 
 /** @import { Code } from "./decode.js" */
-/** @typedef {{ detect(source: HTMLCanvasElement): Promise<{ rawValue: string, boundingBox: DOMRectReadOnly }[]> }} Detector */
+/**
+ * @typedef {{ detect(source: HTMLCanvasElement): Promise<{ rawValue: string, boundingBox: DOMRectReadOnly }[]> }}
+ *   Detector
+ */
 
 /** A frame's longer side is scaled down to this. */
 const PIXELS_MAX = 1280;
 /** A detector or a worker that takes longer for a frame is not used again. */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 
-/** @template T @param {Promise<T>} work @returns {Promise<T>} */
-const inTime = (work) =>
+/**
+ * @template T
+ * @param {Promise<T>} work
+ * @returns {Promise<T>}
+ */
+const withTimeout = (work) =>
   new Promise((resolve, reject) => {
-    const timer = setTimeout(reject, PATIENCE_MS);
+    const timer = setTimeout(reject, TIMEOUT_MS);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 
 export class Reader {
   #canvas = document.createElement("canvas");
   #turn = 0;
-  /** It is null once it has failed. @type {Detector | null | undefined} */
+  /**
+   * It is null once it has failed.
+   * @type {Detector | null | undefined}
+   */
   #detector;
-  /** It is null once it has failed. @type {Worker | null | undefined} */
+  /**
+   * It is null once it has failed.
+   * @type {Worker | null | undefined}
+   */
   #worker;
 
-  /** Returns the codes, with positions relative to the frame's centre. @param {HTMLVideoElement} video */
+  /**
+   * Returns the codes, with positions relative to the frame's centre.
+   * @param {HTMLVideoElement} video
+   */
   async read(video) {
     const scale = Math.min(1, PIXELS_MAX / Math.max(video.videoWidth, video.videoHeight));
     const [width, height] = [video.videoWidth, video.videoHeight].map((pixels) => Math.round(pixels * scale));
@@ -49,7 +65,7 @@ export class Reader {
     if (this.#detector === null) return [];
     try {
       this.#detector ??= /** @type {Detector} */ (new (Reflect.get(window, "BarcodeDetector"))());
-      const found = await inTime(this.#detector.detect(this.#canvas));
+      const found = await withTimeout(this.#detector.detect(this.#canvas));
       return found
         .filter(({ rawValue }) => rawValue)
         .map(({ rawValue, boundingBox: box }) => ({
@@ -64,15 +80,19 @@ export class Reader {
     }
   }
 
-  /** @param {ImageData} image @returns {Promise<Code[]>} */
+  /**
+   * @param {ImageData} image
+   * @returns {Promise<Code[]>}
+   */
   async #decode({ width, height, data }) {
-    const [frame, turn] = [{ width, height, data }, this.#turn++];
+    const frame = { width, height, data };
+    const turn = this.#turn++;
     if (this.#worker === null) return decode(frame, turn);
     try {
       const worker = (this.#worker ??= new Worker(new URL("worker.js", import.meta.url), { type: "module" }));
-      return await inTime(
+      return await withTimeout(
         new Promise((resolve, reject) => {
-          worker.onmessage = (answer) => resolve(answer.data);
+          worker.onmessage = (message) => resolve(message.data);
           worker.onerror = reject;
           worker.postMessage({ frame, turn }, [data.buffer]);
         }),

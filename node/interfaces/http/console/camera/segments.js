@@ -1,24 +1,41 @@
 // Turns the data codewords of a QR code into text.
 
-const [END, NUMERIC, ALPHANUMERIC, BYTES, CHARACTER_SET, KANJI] = [0, 1, 2, 4, 7, 8];
+const END = 0;
+const NUMERIC = 1;
+const ALPHANUMERIC = 2;
+const BYTES = 4;
+const CHARACTER_SET = 7;
+const KANJI = 8;
 const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:";
-/** The bits of a segment's length, up to version 9 and from version 10. @type {Record<number, number[]>} */
+/**
+ * The bits of a segment's length, up to version 9 and from version 10.
+ * @type {Record<number, number[]>}
+ */
 const LENGTH_BITS = { [NUMERIC]: [10, 12], [ALPHANUMERIC]: [9, 11], [BYTES]: [8, 16], [KANJI]: [8, 10] };
-/** Character sets by their ECI number. @type {Record<number, string>} */
+/**
+ * Character sets by their ECI number.
+ * @type {Record<number, string>}
+ */
 const ENCODINGS = { 3: "latin1", 20: "shift_jis", 26: "utf-8", 28: "big5", 29: "gbk" };
 
-/** Returns the text, or nothing if the data is malformed. @param {number[]} data @param {number} version */
+/**
+ * Returns the text, or nothing if the data is malformed.
+ * @param {number[]} data
+ * @param {number} version
+ */
 export function readSegments(data, version) {
   let position = 0;
   /** @param {number} bits */
   function take(bits) {
     let value = 0;
-    for (const end = position + bits; position < end; position++)
+    for (const end = position + bits; position < end; position++) {
       value = (value << 1) | ((data[position >> 3] >> (7 - (position & 7))) & 1);
+    }
     return value;
   }
   const bytes = [];
-  let [declared, fallback] = ["", "latin1"];
+  let declared = "";
+  let fallback = "latin1";
   for (let mode = take(4); mode !== END; mode = take(4)) {
     if (mode === CHARACTER_SET) {
       declared = ENCODINGS[take(8)] ?? "";
@@ -40,8 +57,9 @@ export function readSegments(data, version) {
         const [base, count] = mode === NUMERIC ? [10, Math.min(left, 3)] : [45, Math.min(left, 2)];
         const group = take(Math.ceil(count * Math.log2(base)));
         if (group >= base ** count) return undefined;
-        for (let digit = count - 1; digit >= 0; digit--)
+        for (let digit = count - 1; digit >= 0; digit--) {
           bytes.push(ALPHABET.charCodeAt(Math.floor(group / base ** digit) % base));
+        }
         left -= count;
       }
       if (position > 8 * data.length) return undefined;

@@ -20,7 +20,10 @@ const CHECKS = [
   [17, 28, 22, 16, 22, 28, 26, 26, 24, 28, 24, 28, 22, 24, 24, 30, 28, 28, 26, 28],
   [13, 22, 18, 26, 18, 24, 18, 22, 20, 24, 28, 26, 24, 20, 30, 24, 28, 28, 26, 30],
 ];
-/** A mask inverts the modules for which it returns 0. @type {((x: number, y: number) => number)[]} */
+/**
+ * A mask inverts the modules for which it returns 0.
+ * @type {((x: number, y: number) => number)[]}
+ */
 const MASKS = [
   (x, y) => (x + y) % 2,
   (_, y) => y % 2,
@@ -38,46 +41,74 @@ const FORMATS = Array.from({ length: 32 }, (_, format) => {
   return ((format << 10) | rest) ^ 0x5412;
 });
 
-/** Returns the number of modules along an edge. @param {number} version */
+/**
+ * Returns the number of modules along an edge.
+ * @param {number} version
+ */
 export const sideOf = (version) => 17 + 4 * version;
 
-/** Returns the rows, which are also the columns, of the centres of alignment patterns. @param {number} version */
+/**
+ * Returns the rows, which are also the columns, of the centres of alignment patterns.
+ * @param {number} version
+ */
 export function alignmentLines(version) {
-  const [last, gaps] = [sideOf(version) - 7, 1 + Math.floor(version / 7)];
+  const last = sideOf(version) - 7;
+  const gaps = 1 + Math.floor(version / 7);
   const step = 2 * Math.ceil((last - 6) / gaps / 2);
-  return Array.from({ length: gaps + 1 }, (_, at) => (at ? last - (gaps - at) * step : 6));
+  return Array.from({ length: gaps + 1 }, (_, index) => (index ? last - (gaps - index) * step : 6));
 }
 
-/** Returns whether an alignment pattern is where two of those lines cross. @param {number} version @param {number} x @param {number} y */
+/**
+ * Returns whether an alignment pattern is where two of those lines cross.
+ * @param {number} version
+ * @param {number} x
+ * @param {number} y
+ */
 export const hasAlignment = (version, x, y) =>
   version > 1 && !(Math.min(x, y) === 6 && [6, sideOf(version) - 7].includes(Math.max(x, y)));
 
-/** The result of `dataModules` by version. @type {number[][]} */
+/**
+ * The result of `dataModules` by version.
+ * @type {number[][]}
+ */
 const orders = [];
 
-/** Returns the indexes of the modules that carry data, in reading order. @param {number} version */
+/**
+ * Returns the indexes of the modules that carry data, in reading order.
+ * @param {number} version
+ */
 function dataModules(version) {
-  const [side, lines, order] = [sideOf(version), alignmentLines(version), /** @type {number[]} */ ([])];
+  const side = sideOf(version);
+  const lines = alignmentLines(version);
+  const order = /** @type {number[]} */ ([]);
   // Data runs up and down in strips of two columns, from the right, and skips the timing column.
   const columns = [...Array(side).keys()].filter((x) => x !== 6).reverse();
   for (let strip = 0; 2 * strip < columns.length; strip++) {
     for (let step = 0; step < 2 * side; step++) {
-      const [x, y] = [columns[2 * strip + (step % 2)], strip % 2 ? step >> 1 : side - 1 - (step >> 1)];
-      const [near, far] = [Math.min(x, y), Math.max(x, y)];
+      const x = columns[2 * strip + (step % 2)];
+      const y = strip % 2 ? step >> 1 : side - 1 - (step >> 1);
+      const near = Math.min(x, y);
+      const far = Math.max(x, y);
       const [column, row] = [x, y].map((at) => lines.find((line) => Math.abs(line - at) <= 2));
       const isFinder = near <= 8 && (far <= 8 || far >= side - 8);
       const isVersion = version >= 7 && near < 6 && far >= side - 11;
-      if (y !== 6 && !isFinder && !isVersion && !(column && row && hasAlignment(version, column, row)))
+      if (y !== 6 && !isFinder && !isVersion && !(column && row && hasAlignment(version, column, row))) {
         order.push(y * side + x);
+      }
     }
   }
   return order;
 }
 
-/** Returns the level and mask from the better of their two copies, or -1. @param {Uint8Array} modules @param {number} side */
+/**
+ * Returns the level and mask from the better of their two copies, or -1.
+ * @param {Uint8Array} modules
+ * @param {number} side
+ */
 function readFormat(modules, side) {
   const distances = FORMATS.map((format) => {
-    let [first, second] = [0, 0];
+    let first = 0;
+    let second = 0;
     for (let bit = 0; bit < 15; bit++) {
       const expected = (format >> bit) & 1;
       first +=
@@ -90,12 +121,18 @@ function readFormat(modules, side) {
   return least < 4 ? distances.indexOf(least) : -1;
 }
 
-/** Returns a symbol's text, or nothing if it is too damaged. @param {Uint8Array} modules Row by row, 1 for dark. @param {number} version */
+/**
+ * Returns a symbol's text, or nothing if it is too damaged.
+ * @param {Uint8Array} modules Row by row, 1 for dark.
+ * @param {number} version
+ */
 export function readSymbol(modules, version) {
   const side = sideOf(version);
   const format = readFormat(modules, side);
   if (format < 0) return undefined;
-  const [count, checks, mask] = [BLOCKS[format >> 3][version - 1], CHECKS[format >> 3][version - 1], MASKS[format & 7]];
+  const count = BLOCKS[format >> 3][version - 1];
+  const checks = CHECKS[format >> 3][version - 1];
+  const mask = MASKS[format & 7];
   const order = (orders[version] ??= dataModules(version));
   const total = order.length >> 3;
   const dataTotal = total - count * checks;

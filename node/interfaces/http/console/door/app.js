@@ -1,4 +1,5 @@
-// Starts the door page, and chooses its screen. `docs/explanation/offline-check-in.md` describes how its parts work together.
+// Starts the door page, and chooses its screen. `docs/explanation/offline-check-in.md` describes how its parts work
+// together.
 
 import { url } from "../api.js";
 import { button, fill, h } from "../dom.js";
@@ -13,16 +14,20 @@ import { storage } from "./storage.js";
 import { announce, endAccess, link, sync, upload } from "./sync.js";
 
 const main = h("main");
-let leaving = new AbortController();
+let abortController = new AbortController();
 
 /** @param {(signal: AbortSignal) => Child} screen The signal is aborted when the screen is left. */
 function show(screen, notice = "") {
-  leaving.abort();
-  leaving = new AbortController();
-  fill(main, notice && h("p", { class: "warning", role: "alert" }, notice), screen(leaving.signal));
+  abortController.abort();
+  abortController = new AbortController();
+  fill(main, notice && h("p", { class: "warning", role: "alert" }, notice), screen(abortController.signal));
 }
 
-/** @param {string} notice @param {string} label @param {() => unknown} action */
+/**
+ * @param {string} notice
+ * @param {string} label
+ * @param {() => unknown} action
+ */
 const showObstacle = (notice, label, action) =>
   show(() => [h("h1", {}, t("scanner.title")), button(label, action, "primary")], notice);
 
@@ -34,15 +39,20 @@ const install = () =>
 
 const keepAwake = () => device.show && navigator.wakeLock?.request("screen").catch(() => {});
 
-/** Pairs if there is a code, and opens the screen for the phone's state. @param {string | null} [code] @returns {Promise<void>} */
+/**
+ * Pairs if there is a code, and opens the screen for the phone's state.
+ * @param {string | null} [code]
+ * @returns {Promise<void>}
+ */
 async function enter(code, notice = "") {
   try {
     // The new pairing may not cover the events and doors of the waiting scans.
     if (code && waiting().length) await upload();
     if (code) await pair(code);
   } catch (error) {
-    if (!hasStatus(error, 401) && !device.show)
+    if (!hasStatus(error, 401) && !device.show) {
       return showObstacle(message(error), t("scanner.retry"), () => enter(code));
+    }
     notice = hasStatus(error, 401) ? t("scanner.pair.used") : message(error);
   }
   try {
@@ -55,8 +65,9 @@ async function enter(code, notice = "") {
   if (storage.isClosed) return;
   const { access } = device;
   if (!access) return show((signal) => welcome(enter, signal), notice);
-  if (!device.show && access.events.length === 1 && access.doors.length === 1)
+  if (!device.show && access.events.length === 1 && access.doors.length === 1) {
     await remember({ show: access.events[0], gate: suggestedGate(access) });
+  }
   sync();
   if (!device.show) return showPosition(notice);
   show((signal) => scanner(() => showPosition(), signal), notice);

@@ -15,7 +15,10 @@ const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 const fromBase64 = (/** @type {string} */ text) => Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
 const sha256 = async (/** @type {string} */ text) => new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(text)));
 
-/** Splits a ticket's ID, such as `1042-3-0-9f3a21`, or its number. @param {string} id */
+/**
+ * Splits a ticket's ID, such as `1042-3-0-9f3a21`, or its number.
+ * @param {string} id
+ */
 export function ticketId(id) {
   const [order, place, generation, print] = id.split("-");
   return {
@@ -27,7 +30,10 @@ export function ticketId(id) {
   };
 }
 
-/** Returns the fields of a static code without verifying it. @param {string} code */
+/**
+ * Returns the fields of a static code without verifying it.
+ * @param {string} code
+ */
 export function staticCode(code) {
   const text = [...code].reverse().join("");
   if (text.length > 1024 || text.length % 4 || !/^[A-Za-z0-9+/]+={0,2}$/.test(text)) return undefined;
@@ -40,7 +46,8 @@ export function staticCode(code) {
   /** @type {Record<number, string | number>} */
   const fields = {};
   while (at < end) {
-    const [tag, value] = [varint(), varint()];
+    const tag = varint();
+    const value = varint();
     fields[tag >> 3] = (tag & 7) === 2 ? new TextDecoder().decode(bytes.subarray(at, (at += value))) : value;
   }
   return {
@@ -52,14 +59,26 @@ export function staticCode(code) {
   };
 }
 
-/** Returns the ID that a code of either kind claims. @param {string} code */
+/**
+ * Returns the ID that a code of either kind claims.
+ * @param {string} code
+ */
 export const claimedId = (code) => ROTATING.exec(code)?.[1] ?? staticCode(code)?.id;
 
-/** @param {string} hash @param {BufferSource} key @param {BufferSource} data */
+/**
+ * @param {string} hash
+ * @param {BufferSource} key
+ * @param {BufferSource} data
+ */
 const hmac = async (hash, key, data) =>
   crypto.subtle.sign("HMAC", await crypto.subtle.importKey("raw", key, { name: "HMAC", hash }, false, ["sign"]), data);
 
-/** Returns the one-time password of a rotating code. @param {string} eventKey @param {string} id @param {number} seconds */
+/**
+ * Returns the one-time password of a rotating code.
+ * @param {string} eventKey
+ * @param {string} id
+ * @param {number} seconds
+ */
 async function password(eventKey, id, seconds) {
   const key = (await hmac("SHA-256", fromBase64(eventKey), utf8(id))).slice(0, 20);
   const counter = new DataView(new ArrayBuffer(8));
@@ -68,8 +87,13 @@ async function password(eventKey, id, seconds) {
   return String((hash.getUint32(hash.getUint8(19) & 15) & 0x7fffffff) % 1e8).padStart(8, "0");
 }
 
-/** Verifies a code, or returns the node's words for what is wrong with it.
- * @param {Api["Kit"]} bundle @param {string} code @param {number} nowMs @returns {Promise<Proof | string>} */
+/**
+ * Verifies a code, or returns the node's words for what is wrong with it.
+ * @param {Api["Kit"]} bundle
+ * @param {string} code
+ * @param {number} nowMs
+ * @returns {Promise<Proof | string>}
+ */
 export async function readCode(bundle, code, nowMs) {
   const [, id, shown, seconds] = ROTATING.exec(code) ?? [];
   if (id) {
@@ -87,21 +111,30 @@ export async function readCode(bundle, code, nowMs) {
     : sentence("gate.other", "wrong performance: the ticket is for another event");
 }
 
-/** Returns the hash under which another system's barcode is listed. @param {string} text */
+/**
+ * Returns the hash under which another system's barcode is listed.
+ * @param {string} text
+ */
 export async function barcodeKey(text) {
   const hash = await sha256(text.replace(/^0+/, "").replace(/[A-Z]/g, (letter) => letter.toLowerCase()));
   return new DataView(hash.buffer).getBigUint64(0, true).toString(16).padStart(16, "0");
 }
 
-/** Reads a ticket number as people type it. @param {string} text */
+/**
+ * Reads a ticket number as people type it.
+ * @param {string} text
+ */
 export function readNumber(text) {
   const plain = text.normalize("NFKC").replace(/[\u2010-\u2015\u2212]/g, "-");
   const [, order, place, rest] = /^#?\s*0*([1-9]\d{0,8})[\s./-]+0*([1-9]\d{0,4})([\s./a-z-]*)$/i.exec(plain) ?? [];
   return order ? { number: `${order}-${place}`, letters: rest.replace(/\W/g, "").toUpperCase() } : undefined;
 }
 
-/** Returns the letters that end a ticket's number. Without its whole ID, only the first two are known.
- * @param {number} eventId @param {string} id */
+/**
+ * Returns the letters that end a ticket's number. Without its whole ID, only the first two are known.
+ * @param {number} eventId
+ * @param {string} id
+ */
 export async function checkLetters(eventId, id) {
   const { number, print } = ticketId(id);
   const ofOrder = print ? (await sha256(`${eventId}:${number}:${print}`)).subarray(0, 3) : [];

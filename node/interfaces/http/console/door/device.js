@@ -43,22 +43,46 @@ export function hasExpired() {
   );
 }
 
-/** Names a performance with its date. @param {Show} show */
+/**
+ * Names a performance with its date.
+ * @param {Show} show
+ */
 export function title({ name, starts_at, time_zone, cancelled }) {
   const show = starts_at ? `${name}, ${time(starts_at, time_zone ?? "", "start")}` : name;
   return cancelled ? t("scanner.cancelled", { show }) : show;
 }
 
-/** @template {string} R @param {R} route @returns {`${Http.EventPath}/gate${R}`} */
+/**
+ * @template {string} R
+ * @param {R} route
+ * @returns {`${Http.EventPath}/gate${R}`}
+ */
 export const gatePath = (route, eventId = device.show?.event_id) => `/v1/events/${eventId}/gate${route}`;
 
-/** @template {string} P @param {Http.Path<"GET", P>} path @param {number} [limitMs] @returns {Promise<Http.Response<"GET", P>>} */
+/**
+ * @template {string} P
+ * @param {Http.Path<"GET", P>} path
+ * @param {number} [limitMs]
+ * @returns {Promise<Http.Response<"GET", P>>}
+ */
 export const get = (path, limitMs) => call("GET", path, undefined, limitMs);
 
-/** @template {string} P @param {Http.Path<"POST", P>} path @param {Http.Body<"POST", P>} body @param {number} [limitMs] @returns {Promise<Http.Response<"POST", P>>} */
+/**
+ * @template {string} P
+ * @param {Http.Path<"POST", P>} path
+ * @param {Http.Body<"POST", P>} body
+ * @param {number} [limitMs]
+ * @returns {Promise<Http.Response<"POST", P>>}
+ */
 export const post = (path, body, limitMs) => call("POST", path, body, limitMs);
 
-/** @template T The response, which is not validated. @param {Http.Method} method @param {string} path @param {unknown} body @returns {Promise<T>} */
+/**
+ * @template T The response, which is not validated.
+ * @param {Http.Method} method
+ * @param {string} path
+ * @param {unknown} body
+ * @returns {Promise<T>}
+ */
 async function call(method, path, body, limitMs = 8000) {
   const key = device.key || sessionStorage.getItem("gate-key");
   const abort = new AbortController();
@@ -85,11 +109,17 @@ async function call(method, path, body, limitMs = 8000) {
   );
 }
 
-/** Returns whether a call failed because the cluster could not answer. @param {unknown} error */
+/**
+ * Returns whether a call failed because the cluster could not answer.
+ * @param {unknown} error
+ */
 export const isOutage = (error) =>
   error instanceof Problem && (error.status === 0 || error.status === 429 || error.status >= 500);
 
-/** @param {unknown} error @param {number[]} statuses */
+/**
+ * @param {unknown} error
+ * @param {number[]} statuses
+ */
 export const hasStatus = (error, ...statuses) => error instanceof Problem && statuses.includes(error.status);
 
 /** @param {unknown} error */
@@ -107,7 +137,10 @@ export async function refreshAccess() {
   await remember({ access, show, contactMs: Date.now() });
 }
 
-/** Exchanges the code of a pairing link for a key. @param {string} code */
+/**
+ * Exchanges the code of a pairing link for a key.
+ * @param {string} code
+ */
 export async function pair(code) {
   await remember({});
   const { key } = await post("/v1/gate/pair", { code, device: device.id });

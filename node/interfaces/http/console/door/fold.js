@@ -37,7 +37,10 @@ const LETTERS = {
 const baseLetter = (letter) =>
   letter >= "ぁ" && letter <= "ゖ" ? String.fromCharCode(letter.charCodeAt(0) + 0x60) : (LETTERS[letter] ?? letter);
 
-/** Returns a text without case, accents and punctuation, and also as passports spell it: `muller` and `mueller`. @param {string} text */
+/**
+ * Returns a text without case, accents and punctuation, and also as passports spell it: `muller` and `mueller`.
+ * @param {string} text
+ */
 export function spellings(text) {
   if (!/[^ -~]/.test(text)) return [text.toLowerCase().replace(SEPARATORS, "")];
   const plain = text.replaceAll("´", "").normalize("NFKD").toLowerCase().replace(SEPARATORS, "");
@@ -54,14 +57,21 @@ export function spellings(text) {
   );
 }
 
-/** Returns the ID of a wristband or card as it is compared. @param {string} id */
+/**
+ * Returns the ID of a wristband or card as it is compared.
+ * @param {string} id
+ */
 export const mediumKey = (id) =>
   id
     .normalize("NFKC")
     .toLowerCase()
     .replace(/[ -/:-@[-`{-~]/g, "");
 
-/** Ignores spacing, except between numbers. @param {string} one @param {string} other */
+/**
+ * Ignores spacing, except between numbers.
+ * @param {string} one
+ * @param {string} other
+ */
 export function isSameName(one, other) {
   const [ones, others] = [one, other].map((name) =>
     spellings(name.replace(/(\d)\W+(?=\d)/g, "$1+")).map((key) => key.replace(/\s/g, "")),
@@ -69,12 +79,17 @@ export function isSameName(one, other) {
   return ones.some((key) => others.includes(key));
 }
 
-/** Returns the name under which a gate is judged: `North 1` at the door `north` is `north-1`. @param {string} gate @param {string[]} doors */
+/**
+ * Returns the name under which a gate is judged: `North 1` at the door `north` is `north-1`.
+ * @param {string} gate
+ * @param {string[]} doors
+ */
 export function gateName(gate, doors) {
   if (doors.some((door) => isAtDoor(gate, door))) return gate;
   const text = gate.normalize("NFKC");
   for (let at = text.length; at > 0; at--) {
-    const [front, rest] = [text.slice(0, at), text.slice(at)];
+    const front = text.slice(0, at);
+    const rest = text.slice(at);
     const endsWord = !/^[\p{L}\p{N}]/u.test(rest) || (/^\p{N}/u.test(rest) && !/\p{N}$/u.test(front));
     const door = endsWord && doors.find((door) => isSameName(door, front));
     if (door) return [door, ...(rest.match(/[\p{L}\p{N}]+/gu) ?? []).map((word) => spellings(word)[0])].join("-");
@@ -82,5 +97,8 @@ export function gateName(gate, doors) {
   return gate;
 }
 
-/** @param {string} gate @param {string} door */
+/**
+ * @param {string} gate
+ * @param {string} door
+ */
 export const isAtDoor = (gate, door) => `${gate}-`.toLowerCase().startsWith(`${door}-`.toLowerCase());

@@ -43,7 +43,11 @@ export const markSent = (uploaded) =>
       .map((entry) => ({ ...entry, state: "sent", sentMs: Date.now() })),
   );
 
-/** Leaves the scans that were sent by this time to the ticket list, which also knows if somebody else undid them. @param {number} listedMs */
+/**
+ * Marks the scans sent by this time as listed. From then on the ticket list is authoritative, because another scanner
+ * may undo them.
+ * @param {number} listedMs
+ */
 export async function settle(listedMs) {
   await record(
     entries()
@@ -63,8 +67,12 @@ export function forget(old) {
   return write("journal", (store) => old.forEach(({ scan }) => store.delete(scan.scan_id)));
 }
 
-/** Adds what only this phone knows of a ticket: its scans, and a newer code.
- * @template {import("./list.js").Ticket} T @param {T} ticket @returns {T} */
+/**
+ * Adds what only this phone knows of a ticket: its scans, and a newer code.
+ * @template {import("./list.js").Ticket} T
+ * @param {T} ticket
+ * @returns {T}
+ */
 export function withOwnScans(ticket) {
   const { number, print } = ticketId(ticket.id);
   let { id, scans = [] } = ticket;

@@ -13,14 +13,22 @@ import { refusal } from "./rules.js";
 export const NOT_FOUND = sentence("gate.missing", "ticket not found");
 const RETURNED = ["canceled", sentence("order.gone", "the ticket was returned, exchanged or resold")];
 
-/** @param {string} id @returns {Refusal} */
+/**
+ * @param {string} id
+ * @returns {Refusal}
+ */
 function missing(id) {
   const { order, place } = ticketId(id);
   const known = orders[order];
   return known && (!known.tickets.length || place <= known.issued) ? RETURNED : ["invalid", NOT_FOUND];
 }
 
-/** @param {Api["Kit"]} bundle @param {Claim} claim @param {number} nowMs @returns {Promise<Found | Refusal>} */
+/**
+ * @param {Api["Kit"]} bundle
+ * @param {Claim} claim
+ * @param {number} nowMs
+ * @returns {Promise<Found | Refusal>}
+ */
 async function find(bundle, { by, text }, nowMs) {
   if (by === "medium") {
     const ticket = byMedium(text);
@@ -44,8 +52,9 @@ async function find(bundle, { by, text }, nowMs) {
   }
   if (proof) return ["invalid", proof];
   const typed = readNumber(text);
-  if (!typed || ![0, 5].includes(typed.letters.length))
+  if (!typed || ![0, 5].includes(typed.letters.length)) {
     return ["invalid", sentence("gate.number", "not a valid ticket number: enter one like 1042-3-KQFMB")];
+  }
   const ticket = byNumber(typed.number);
   if (typed.letters && !typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number))) {
     return [
@@ -56,23 +65,33 @@ async function find(bundle, { by, text }, nowMs) {
   return ticket ? { ticket } : missing(typed.number);
 }
 
-/** @param {Api["Kit"]} bundle @param {Found} found @param {Api["Passage"]} scan @returns {Refusal | undefined} */
+/**
+ * @param {Api["Kit"]} bundle
+ * @param {Found} found
+ * @param {Api["Passage"]} scan
+ * @returns {Refusal | undefined}
+ */
 function check(bundle, { ticket, proof }, scan) {
   if (proof) {
-    const [shown, known] = [ticketId(proof.id), ticketId(ticket.id)];
-    if (shown.print !== known.print)
+    const shown = ticketId(proof.id);
+    const known = ticketId(ticket.id);
+    if (shown.print !== known.print) {
       return ["invalid", sentence("gate.reset", "the barcode was issued before the event was reset")];
-    if (shown.generation < known.generation)
+    }
+    if (shown.generation < known.generation) {
       return ["revoked", sentence("gate.reissued", "the ticket was reissued: ask for the new barcode")];
-    if (ticket.is_rotating_only && !proof.isRotating)
+    }
+    if (ticket.is_rotating_only && !proof.isRotating) {
       return ["invalid", sentence("gate.rotating", "only the rotating code is valid: ask for the mobile ticket")];
+    }
   }
   if (ticket.scans?.some(({ scan_id }) => scan_id === scan.scan_id)) return undefined;
-  if (ticket.is_blocked)
+  if (ticket.is_blocked) {
     return [
       "blocked",
       sentence("gate.blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"),
     ];
+  }
   if (scan.exit) return undefined;
   const lacksHolder = bundle.real_names && !ticket.holder;
   return (
@@ -86,14 +105,22 @@ function check(bundle, { ticket, proof }, scan) {
   );
 }
 
-/** @param {Api["Kit"]} bundle @param {Claim} claim @param {Api["Passage"]} scan @returns {Promise<Api["Verdict"]>} */
+/**
+ * @param {Api["Kit"]} bundle
+ * @param {Claim} claim
+ * @param {Api["Passage"]} scan
+ * @returns {Promise<Api["Verdict"]>}
+ */
 export async function judge(bundle, claim, scan) {
   let found = await find(bundle, claim, scan.at_ms);
-  if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid"))
+  if (bundle.is_cancelled && !(Array.isArray(found) && found[0] === "invalid")) {
     found = ["canceled", sentence("sale.cancelled", "the event is cancelled")];
-  if (Array.isArray(found))
+  }
+  if (Array.isArray(found)) {
     return { passes: false, reason: found[0], advice: found[1], ticket: "", ticket_type: "", place: "", holder: "" };
-  const [ticket, proof] = [withOwnScans(found.ticket), found.proof];
+  }
+  const ticket = withOwnScans(found.ticket);
+  const proof = found.proof;
   const [reason, advice] = check(bundle, { ticket, proof }, scan) ?? ["", ""];
   const id = proof && !reason ? proof.id : ticket.id;
   return {

@@ -4,8 +4,11 @@ import { ticketId } from "./codes.js";
 import { mediumKey, spellings } from "./fold.js";
 import { read, write } from "./storage.js";
 
-/** @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string, medium?: string,
- *   barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][]}} Ticket */
+/**
+ * @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string,
+ *   medium?: string, barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][]}}
+ *   Ticket
+ */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
 /** @typedef {Record<string, Record<string, string>>} TypeNames */
 
@@ -89,15 +92,21 @@ export const byMedium = (id) =>
     ({ medium }) => medium && mediumKey(medium) === mediumKey(id),
   );
 
-/** Finds tickets by parts of the holder's or the buyer's name. Whole words come first.
- * @param {string} query @param {() => boolean} isWanted Whether the search should continue. */
+/**
+ * Finds tickets by parts of the holder's or the buyer's name. Whole words come first.
+ * @param {string} query
+ * @param {() => boolean} isWanted Whether the search should continue.
+ */
 export async function byName(query, isWanted) {
   const parts = query
     .split(/\s+/)
     .map(spellings)
     .filter(([plain]) => plain);
   const words = parts.map((keys) => keys.map((key) => ` ${key} `));
-  /** @param {string[]} names @param {string[][]} terms */
+  /**
+   * @param {string[]} names
+   * @param {string[][]} terms
+   */
   const match = (names, terms) => names.some((name) => terms.every((keys) => keys.some((key) => name.includes(key))));
   const [exact, partial] = /** @type {Ticket[][]} */ ([[], []]);
   for (let number = 1; parts.length && number < orders.length && exact.length <= MATCHES_MAX && isWanted(); number++) {
@@ -105,11 +114,12 @@ export async function byName(query, isWanted) {
     if (number % 2000 === 0) await new Promise((resolve) => setTimeout(resolve));
     for (const ticket of orders[number]?.tickets ?? []) {
       let names = searchable.get(ticket);
-      if (!names)
+      if (!names) {
         searchable.set(
           ticket,
           (names = [ticket.holder, ticket.buyer].flatMap((name) => (name ? ` ${spellings(name).join(" ")} ` : []))),
         );
+      }
       if (match(names, parts)) (match(names, words) ? exact : partial).push(ticket);
     }
   }

@@ -1,6 +1,7 @@
-// The parts of the scanning screen that follow the phone's state: connection, recent scans, people inside and conflicts.
+// The parts of the scanning screen that follow the phone's state: connection, recent scans, people inside and
+// conflicts.
 
-import { button, fill, h, quiet, refill } from "../dom.js";
+import { button, fill, h, mutedText, refill } from "../dom.js";
 import { number, t, time, word } from "../text.js";
 import { ticketId } from "./codes.js";
 import { device, gatePath, message, now, post } from "./device.js";
@@ -30,8 +31,9 @@ const ticketLine = (id) =>
   [listedName(id), describe(id, "", (offlineBundle() && byNumber(id)?.place) ?? "")].filter(Boolean).join(" · ");
 
 function connection() {
-  if (!link.isOnline)
+  if (!link.isOnline) {
     return offlineBundle() ? t("scanner.offline", { time: clock(list.completeMs) }) : t("scanner.connecting");
+  }
   if (offlineBundle()) return t(storage.hasPage && !storage.hasFailed ? "scanner.online" : "scanner.online.unsaved");
   return list.bundle
     ? t("scanner.downloading", { percent: Math.min(99, Math.floor((100 * orders.length) / (list.bundle.orders + 1))) })
@@ -40,8 +42,8 @@ function connection() {
 
 function warnings() {
   const untilMs = device.access?.until_ms || Infinity;
-  const ways = offlineBundle()?.ways ?? [];
-  const doors = ways.every((way) => way.doors.length) ? [...new Set(ways.flatMap((way) => way.doors))] : [];
+  const rules = offlineBundle()?.ways ?? [];
+  const doors = rules.every((rule) => rule.doors.length) ? [...new Set(rules.flatMap((rule) => rule.doors))] : [];
   const gate = gateName(device.gate, doors);
   return [
     link.problem,
@@ -65,14 +67,14 @@ const conflictRow = ({ ticket, reason, gate, at, earlier_gate, earlier_at }) =>
       "div",
       {},
       h("p", {}, t("scanner.because", { what: word("gate", reason), why: ticketLine(ticket) })),
-      earlier_at && quiet(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
-      quiet(t("scanner.entered", { gate, time: clock(at) })),
+      earlier_at && mutedText(t("scanner.entered", { gate: earlier_gate ?? "", time: clock(earlier_at) })),
+      mutedText(t("scanner.entered", { gate, time: clock(at) })),
     ),
   );
 
 /** Checking everybody out affects all doors, so a paired phone may not. */
 function checkOutControl() {
-  if (device.access?.is_paired) return quiet(t("scanner.all.manager"));
+  if (device.access?.is_paired) return mutedText(t("scanner.all.manager"));
   const problem = h("p", { class: "problem", role: "alert" });
   async function checkOut() {
     if (!confirm(t("checkin.all.hint"))) return;
@@ -84,11 +86,18 @@ function checkOutControl() {
   return [button(t("checkin.all"), checkOut), problem];
 }
 
-/** Returns a section that is drawn only while it is open. @param {string} id */
+/**
+ * Returns a section that is drawn only while it is open.
+ * @param {string} id
+ */
 function section(id) {
-  const [summary, body] = [h("summary"), h("div")];
+  const summary = h("summary");
+  const body = h("div");
   const element = h("details", { id }, summary, body);
-  /** @param {string} heading @param {() => Child} content */
+  /**
+   * @param {string} heading
+   * @param {() => Child} content
+   */
   function draw(heading, content) {
     summary.textContent = heading;
     const drawn = h("div", {}, element.open && content());
@@ -97,9 +106,13 @@ function section(id) {
   return { element, draw };
 }
 
-/** @param {(entry: Entry) => unknown} onUndo @param {AbortSignal} signal */
+/**
+ * @param {(entry: Entry) => unknown} onUndo
+ * @param {AbortSignal} signal
+ */
 export function panels(onUndo, signal) {
-  const [status, notes] = [h("p", { id: "status" }), h("div", { class: "stack", role: "status" })];
+  const status = h("p", { id: "status" });
+  const notes = h("div", { class: "stack", role: "status" });
   const sound = button(t("scanner.sound"), enableSound);
   const [recent, inside, conflicts] = ["recent", "inside", "conflicts"].map(section);
 
@@ -111,15 +124,16 @@ export function panels(onUndo, signal) {
     return h(
       "li",
       {},
-      h("div", {}, h("p", {}, ticketLine(entry.ticket)), quiet(passage(entry.scan))),
+      h("div", {}, h("p", {}, ticketLine(entry.ticket)), mutedText(passage(entry.scan))),
       isUndone
-        ? quiet(t("scanner.undone"))
+        ? mutedText(t("scanner.undone"))
         : h("button", { "aria-label": label, onclick: () => onUndo(entry) }, t("scanner.undo")),
     );
   }
 
   function draw() {
-    const [count, { report }] = [waiting().length, link];
+    const count = waiting().length;
+    const { report } = link;
     const found = report?.conflicts ?? [];
     status.className = link.isOnline ? "quiet online" : "quiet";
     fill(
@@ -136,7 +150,7 @@ export function panels(onUndo, signal) {
         .filter(({ eventId }) => eventId === device.show?.event_id)
         .slice(-RECENT_MAX)
         .reverse();
-      return own.length ? h("ul", {}, own.map(recentRow)) : quiet(t("scanner.recent.none"));
+      return own.length ? h("ul", {}, own.map(recentRow)) : mutedText(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
     inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () => [
@@ -151,7 +165,7 @@ export function panels(onUndo, signal) {
     ]);
     conflicts.element.hidden = !found.length;
     conflicts.draw(t("scanner.conflicts", { count: found.length }), () => [
-      quiet(t("scanner.conflicts.hint")),
+      mutedText(t("scanner.conflicts.hint")),
       h(
         "ul",
         {},

@@ -38,14 +38,20 @@ function duration(ms) {
 const anyOf = ([first = "", ...rest]) =>
   rest.reduce((one, other) => sentence("gate.or", "{one} or {other}", { one, other }), first);
 
-/** Returns the reason and the advice if no rule lets a ticket enter.
- * @param {Api["Kit"]} bundle @param {Ticket} ticket @param {Api["Passage"]} scan @returns {string[] | undefined} */
+/**
+ * Returns the reason and the advice if no rule lets a ticket enter.
+ * @param {Api["Kit"]} bundle
+ * @param {Ticket} ticket
+ * @param {Api["Passage"]} scan
+ * @returns {string[] | undefined}
+ */
 export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_ms: nowMs, gate }) {
-  const doors = ways.flatMap((way) => way.doors);
+  const doors = ways.flatMap((rule) => rule.doors);
   const day = (/** @type {number} */ atMs) =>
     Math.floor((atMs + ((offsets.findLast(([from]) => from <= atMs) ?? offsets[0])?.[1] ?? 0)) / 86_400_000);
   const entries = scans.filter((scan) => !scan.exit);
-  const [last, today] = [entries.at(-1), day(nowMs)];
+  const last = entries.at(-1);
+  const today = day(nowMs);
   const entered = last
     ? sentence("gate.entered", "entered at {gate}, {duration} ago", {
         gate: gateName(last.gate, doors),
@@ -54,21 +60,24 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
     : "";
 
   const rules = (ways.length ? ways : ONCE)
-    .filter((way) => !way.types.length || way.types.some((known) => known.toLowerCase() === type.toLowerCase()))
-    .filter((way) => !way.sections.length || section == null || way.sections.includes(section));
-  const obstacles = rules.map((way) => {
-    const days = WEEKDAYS.filter((_, bit) => (way.weekdays >> bit) & 1);
-    const againMs = last ? last.at_ms + way.pause_ms : 0;
-    /** @type {[unknown, number, string, string][]} The easiest to overcome first: whether it applies, a tie-breaker, reason and advice. */
+    .filter((rule) => !rule.types.length || rule.types.some((known) => known.toLowerCase() === type.toLowerCase()))
+    .filter((rule) => !rule.sections.length || section == null || rule.sections.includes(section));
+  const obstacles = rules.map((rule) => {
+    const days = WEEKDAYS.filter((_, bit) => (rule.weekdays >> bit) & 1);
+    const againMs = last ? last.at_ms + rule.pause_ms : 0;
+    /**
+     * @type {[unknown, number, string, string][]} The easiest to overcome first: whether it applies, a tie-breaker,
+     *   reason and advice.
+     */
     const all = [
       [
-        way.doors.length && !way.doors.some((door) => isAtDoor(gateName(gate, doors), door)),
+        rule.doors.length && !rule.doors.some((door) => isAtDoor(gateName(gate, doors), door)),
         0,
         "rules",
-        sentence("gate.door", "go to {choices}", { choices: anyOf(way.doors) }),
+        sentence("gate.door", "go to {choices}", { choices: anyOf(rule.doors) }),
       ],
       [
-        way.pause_ms && nowMs < againMs,
+        rule.pause_ms && nowMs < againMs,
         againMs,
         "rules",
         sentence("gate.pause", "{entered}; may enter again in {duration}", {
@@ -77,36 +86,36 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
         }),
       ],
       [
-        nowMs < way.from_ms,
-        way.from_ms,
+        nowMs < rule.from_ms,
+        rule.from_ms,
         "invalid_time",
-        sentence("gate.early", "entry begins in {duration}", { duration: duration(way.from_ms - nowMs) }),
+        sentence("gate.early", "entry begins in {duration}", { duration: duration(rule.from_ms - nowMs) }),
       ],
       [
-        way.needs_exit && last && last === scans.at(-1),
+        rule.needs_exit && last && last === scans.at(-1),
         0,
         "already_redeemed",
         sentence("gate.inside", "{entered} and has not left", { entered }),
       ],
       [
-        way.per_day_max && entries.filter((entry) => day(entry.at_ms) >= today).length >= way.per_day_max,
+        rule.per_day_max && entries.filter((entry) => day(entry.at_ms) >= today).length >= rule.per_day_max,
         0,
         "already_redeemed",
         sentence("gate.today", "{entered}; no more entries today", { entered }),
       ],
       // 1 January 1970 was a Thursday.
       [
-        way.weekdays && !days.includes(WEEKDAYS[(today + 3) % 7]),
-        way.weekdays,
+        rule.weekdays && !days.includes(WEEKDAYS[(today + 3) % 7]),
+        rule.weekdays,
         "rules",
         sentence("gate.days", "valid only on {choices}", { choices: anyOf(days) }),
       ],
-      [way.entries_max && entries.length >= way.entries_max, 0, "already_redeemed", entered],
+      [rule.entries_max && entries.length >= rule.entries_max, 0, "already_redeemed", entered],
       [
-        way.until_ms && nowMs >= way.until_ms,
-        way.until_ms,
+        rule.until_ms && nowMs >= rule.until_ms,
+        rule.until_ms,
         "invalid_time",
-        sentence("gate.late", "entry ended {duration} ago", { duration: duration(nowMs - way.until_ms) }),
+        sentence("gate.late", "entry ended {duration} ago", { duration: duration(nowMs - rule.until_ms) }),
       ],
     ];
     const rank = all.findLastIndex(([applies]) => applies);

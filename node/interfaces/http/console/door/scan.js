@@ -12,17 +12,24 @@ import { announce, link, offlineBundle, sync } from "./sync.js";
 /** @typedef {import("./list.js").Ticket & {number?: string}} Match */
 
 /** How long a visitor waits for the node when the phone could decide. */
-const PATIENCE_MS = 1500;
+const TIMEOUT_MS = 1500;
 const UNANSWERED_MAX = 100;
 
-/** @type {Map<string, number>} The IDs of scans that the node may have recorded. A retry uses the same ID, so it counts once. */
+/**
+ * @type {Map<string, number>} The IDs of scans that the node may have recorded. A retry uses the same ID, so it
+ *   counts once.
+ */
 const unanswered = new Map();
 
-/** Returns undefined if the phone has to answer instead. @template T @param {(limitMs?: number) => Promise<T>} request */
-async function ask(request) {
+/**
+ * Returns undefined if the phone has to answer instead.
+ * @template T
+ * @param {(limitMs?: number) => Promise<T>} request
+ */
+async function askNode(request) {
   if (offlineBundle() && !link.isOnline && !hasExpired()) return undefined;
   try {
-    return await request(offlineBundle() && PATIENCE_MS);
+    return await request(offlineBundle() && TIMEOUT_MS);
   } catch (error) {
     sync();
     if (!isOutage(error) || !offlineBundle() || hasExpired()) throw error;
@@ -31,7 +38,11 @@ async function ask(request) {
   }
 }
 
-/** Returns what a typed text is, unless it may be a name. @param {string} text @returns {Promise<Claim | undefined>} */
+/**
+ * Returns what a typed text is, unless it may be a name.
+ * @param {string} text
+ * @returns {Promise<Claim | undefined>}
+ */
 export async function recognise(text) {
   if (claimedId(text)) return { by: "code", text };
   if (readNumber(text)) return { by: "number", text };
@@ -40,26 +51,32 @@ export async function recognise(text) {
   return byMedium(text) && { by: "medium", text };
 }
 
-/** @param {Claim} claim @param {string} [document] The number of an ID document. */
+/**
+ * @param {Claim} claim
+ * @param {string} [document] The number of an ID document.
+ */
 export async function checkIn(claim, document) {
-  const [eventId, gate, exit] = [device.show?.event_id ?? 0, device.gate, device.isExit];
+  const eventId = device.show?.event_id ?? 0;
+  const gate = device.gate;
+  const exit = device.isExit;
   const subject = JSON.stringify([eventId, gate, exit, claimedId(claim.text) ?? claim.text]);
   const scan_id = unanswered.get(subject) ?? Number(crypto.getRandomValues(new BigUint64Array(1))[0] >> 11n);
   if (unanswered.set(subject, scan_id).size > UNANSWERED_MAX) unanswered.delete([...unanswered.keys()][0]);
 
-  const answer = await ask((limitMs) =>
+  const response = await askNode((limitMs) =>
     post(gatePath("/redeem"), { [claim.by]: claim.text, gate, exit, scan_id, document }, limitMs),
   );
-  const [scan, bundle] = [{ scan_id, gate, exit, at_ms: now() }, offlineBundle()];
-  const verdict = answer ?? (bundle && waiting().length < WAITING_MAX && (await judge(bundle, claim, scan)));
+  const scan = { scan_id, gate, exit, at_ms: now() };
+  const bundle = offlineBundle();
+  const verdict = response ?? (bundle && waiting().length < WAITING_MAX && (await judge(bundle, claim, scan)));
   if (!verdict) throw new Error(t("scanner.full"));
-  if (answer || verdict.passes) unanswered.delete(subject);
+  if (response || verdict.passes) unanswered.delete(subject);
   if (verdict.passes) {
     // A contact may have ended meanwhile, but the node cannot decide before it has this scan.
-    if (!answer) link.isOnline = false;
-    await record([{ eventId, ticket: verdict.ticket, scan, state: answer ? "sent" : "waiting", sentMs: Date.now() }]);
+    if (!response) link.isOnline = false;
+    await record([{ eventId, ticket: verdict.ticket, scan, state: response ? "sent" : "waiting", sentMs: Date.now() }]);
   }
-  return { ...verdict, exit, isOffline: !answer };
+  return { ...verdict, exit, isOffline: !response };
 }
 
 /** @param {import("./journal.js").Entry} entry */
@@ -70,13 +87,21 @@ export async function undo(entry) {
   if (!offlineBundle()) await uploading;
 }
 
-/** @param {string} q @param {boolean} asksNode Whether to include the latest sales. @param {() => boolean} isWanted
- * @returns {Promise<{tickets: Match[], has_more: boolean}>} */
+/**
+ * @param {string} q
+ * @param {boolean} asksNode Whether to include the latest sales.
+ * @param {() => boolean} isWanted
+ * @returns {Promise<{tickets: Match[], has_more: boolean}>}
+ */
 export const search = async (q, asksNode, isWanted) =>
-  ((asksNode || !offlineBundle()) && (await ask((limitMs) => post(gatePath("/search"), { q }, limitMs)))) ||
+  ((asksNode || !offlineBundle()) && (await askNode((limitMs) => post(gatePath("/search"), { q }, limitMs)))) ||
   byName(q, isWanted);
 
-/** Returns the claim with which a search result is checked in. @param {Match} ticket @returns {Promise<Claim>} */
+/**
+ * Returns the claim with which a search result is checked in.
+ * @param {Match} ticket
+ * @returns {Promise<Claim>}
+ */
 export const claimOf = async ({ id, number }) => ({
   by: "number",
   text: number ?? `${ticketId(id).number}-${await checkLetters(device.show?.event_id ?? 0, id)}`,

@@ -1,6 +1,6 @@
 // The scanning screen: the verdict, the camera, and one field for codes, numbers and names.
 
-import { bar, button, fill, h, quiet, refill, select } from "../dom.js";
+import { bar, button, fill, h, mutedText, refill, select } from "../dom.js";
 import { t } from "../text.js";
 import { claimedId } from "./codes.js";
 import { device, message, remember, title } from "./device.js";
@@ -20,7 +20,10 @@ const TYPING_MS = 250;
 const NODE_RESULTS_MS = 40_000;
 const NAME_MAX = 100;
 
-/** @param {string} id @param {string} label */
+/**
+ * @param {string} id
+ * @param {string} label
+ */
 const textField = (id, label) =>
   h("input", {
     id,
@@ -35,7 +38,11 @@ const textField = (id, label) =>
     enterkeyhint: "go",
   });
 
-/** @param {HTMLInputElement} field @param {string} label @param {(text: string) => unknown} onText */
+/**
+ * @param {HTMLInputElement} field
+ * @param {string} label
+ * @param {(text: string) => unknown} onText
+ */
 function fieldForm(field, label, onText) {
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
@@ -46,15 +53,19 @@ function fieldForm(field, label, onText) {
   return h("form", { class: "bar", onsubmit }, field, h("button", { class: "primary" }, label));
 }
 
-/** The tickets that match a name. Staff choose one, because a part of a name proves too little.
- * @param {(ticket: import("./scan.js").Match) => unknown} onChoose @param {() => unknown} onClose */
+/**
+ * The tickets that match a name. Staff choose one, because a part of a name proves too little.
+ * @param {(ticket: import("./scan.js").Match) => unknown} onChoose
+ * @param {() => unknown} onClose
+ */
 function matchList(onChoose, onClose) {
   const element = h("div", { id: "matches", class: "stack" });
   let current = { query: "", asksNode: false, typedMs: 0 };
 
   /** @param {import("./scan.js").Match} ticket */
   function row(ticket) {
-    const [{ id, type, place, holder, buyer }, last] = [ticket, ticket.scans?.at(-1)];
+    const { id, type, place, holder, buyer } = ticket;
+    const last = ticket.scans?.at(-1);
     const onclick = (/** @type {MouseEvent} */ event) => event.detail < 2 && onChoose(ticket);
     return h(
       "li",
@@ -63,8 +74,8 @@ function matchList(onChoose, onClose) {
         "div",
         { id: `match-${id}` },
         h("p", {}, holder || buyer),
-        holder && buyer && buyer !== holder && quiet(t("scanner.buyer", { name: buyer })),
-        quiet(describe(id, type, place)),
+        holder && buyer && buyer !== holder && mutedText(t("scanner.buyer", { name: buyer })),
+        mutedText(describe(id, type, place)),
         last && h("p", { class: "warning" }, passage(last)),
       ),
       h(
@@ -75,7 +86,10 @@ function matchList(onChoose, onClose) {
     );
   }
 
-  /** Returns whether anything matches. @param {string} query */
+  /**
+   * Returns whether anything matches.
+   * @param {string} query
+   */
   async function find(query, asksNode = false, typedMs = Date.now()) {
     const own = (current = { query, asksNode, typedMs });
     const found = query
@@ -83,12 +97,13 @@ function matchList(onChoose, onClose) {
       : { tickets: [], has_more: false };
     const tickets = found.tickets.map(withOwnScans);
     const hint = found.has_more ? t("scanner.more") : !tickets.length && t("scanner.unmatched");
-    if (own === current)
+    if (own === current) {
       refill(
         element,
         [query, tickets, device.isExit],
-        () => query && [h("ul", {}, tickets.map(row)), hint && quiet(hint), button(t("close"), onClose)],
+        () => query && [h("ul", {}, tickets.map(row)), hint && mutedText(hint), button(t("close"), onClose)],
       );
+    }
     return tickets.length > 0;
   }
 
@@ -99,17 +114,25 @@ function matchList(onChoose, onClose) {
   return { element, find, refresh };
 }
 
-/** @param {() => void} onChange Opens the choice of the event and the gate. @param {AbortSignal} signal */
+/**
+ * @param {() => void} onChange Opens the choice of the event and the gate.
+ * @param {AbortSignal} signal
+ */
 export function scanner(onChange, signal) {
   const verdict = verdictPanel(signal);
-  const [field, documentField] = [textField("text", t("scanner.text")), textField("document", t("scanner.document"))];
+  const field = textField("text", t("scanner.text"));
+  const documentField = textField("document", t("scanner.document"));
   /** @type {Claim} The scan whose holder is asked for a document. */
   let identified;
-  let [turn, typing] = [Promise.resolve(), 0];
+  let queue = Promise.resolve();
+  let typing = 0;
 
-  /** Runs one task at a time, so that each scan knows the one before it. @param {() => Promise<unknown>} task */
-  const inTurn = (task) =>
-    (turn = turn.then(async () => {
+  /**
+   * Runs one task at a time, so that each scan knows the one before it.
+   * @param {() => Promise<unknown>} task
+   */
+  const enqueue = (task) =>
+    (queue = queue.then(async () => {
       if (signal.aborted) return;
       verdict.say("", t("scanner.checking"));
       identify.hidden = true;
@@ -120,15 +143,22 @@ export function scanner(onChange, signal) {
       matches.refresh();
     }));
 
-  /** @param {Claim} claim @param {import("./verdict.js").Verdict} result */
+  /**
+   * @param {Claim} claim
+   * @param {import("./verdict.js").Verdict} result
+   */
   function present(claim, result) {
     verdict.show(claim, result);
-    [identified, documentField.value] = [claim, ""];
+    identified = claim;
+    documentField.value = "";
     identify.hidden = !["document_needed", "document_differs"].includes(result.reason);
     if (!identify.hidden) documentField.focus();
   }
 
-  /** @param {Claim} claim @param {string} [document] */
+  /**
+   * @param {Claim} claim
+   * @param {string} [document]
+   */
   const decide = async (claim, document) => present(claim, await checkIn(claim, document));
 
   /** @param {string} text */
@@ -148,23 +178,30 @@ export function scanner(onChange, signal) {
     verdict.say("no", t("scanner.stop"), t(link.isOnline ? "scanner.nothing" : "scanner.nothing.offline"));
   }
 
-  /** A QR code may hold any text, so it is never taken for a number or a name. @param {string} text */
+  /**
+   * A QR code may hold any text, so it is never taken for a number or a name.
+   * @param {string} text
+   */
   async function onCode(text) {
     // The phone's own pairing code is often still in view, and so is the ticket whose holder is being identified.
     const [, pairing] = text.split("/gate#pair=");
-    if (pairing)
+    if (pairing) {
       return pairing === device.code
         ? undefined
         : verdict.say("unknown", t("scanner.unknown"), t("scanner.pair.again"));
+    }
     if (!identify.hidden && (claimedId(text) ?? text) === (claimedId(identified.text) ?? identified.text)) return;
     if (!field.value) matches.find("");
-    await inTurn(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
+    await enqueue(() => decide({ by: offlineBundle() && byMedium(text) ? "medium" : "code", text: text.trim() }));
   }
 
-  /** The list stays for the rest of the party, until the next scan. @param {import("./scan.js").Match} ticket */
+  /**
+   * The list stays for the rest of the party, until the next scan.
+   * @param {import("./scan.js").Match} ticket
+   */
   function onChoose(ticket) {
     field.value = "";
-    return inTurn(async () => decide(await claimOf(ticket)));
+    return enqueue(async () => decide(await claimOf(ticket)));
   }
 
   function closeMatches() {
@@ -175,12 +212,12 @@ export function scanner(onChange, signal) {
   const matches = matchList(onChoose, closeMatches);
   // A barcode reader may type the next ticket into this field.
   const identify = fieldForm(documentField, t("scanner.verify"), (text) =>
-    inTurn(() => (claimedId(text) ? onTyped(text) : decide(identified, text))),
+    enqueue(() => (claimedId(text) ? onTyped(text) : decide(identified, text))),
   );
   identify.hidden = true;
   const { top, sound, sections } = panels(
     (entry) =>
-      inTurn(async () => {
+      enqueue(async () => {
         await undo(entry);
         verdict.say("", t("scanner.undone"), describe(entry.ticket, "", ""));
       }),
@@ -234,11 +271,11 @@ export function scanner(onChange, signal) {
   );
 
   return [
-    bar(h("div", {}, heading, quiet(device.gate)), button(t("scanner.change"), onChange)),
+    bar(h("div", {}, heading, mutedText(device.gate)), button(t("scanner.change"), onChange)),
     top,
     verdict.element,
     identify,
-    fieldForm(field, t("scanner.check"), (text) => inTurn(() => onTyped(text))),
+    fieldForm(field, t("scanner.check"), (text) => enqueue(() => onTyped(text))),
     matches.element,
     viewfinder(onCode, signal),
     bar(direction, sound),

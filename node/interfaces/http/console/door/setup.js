@@ -1,6 +1,6 @@
 // The screens before scanning: pairing or signing in, and the choice of the event and the gate.
 
-import { button, field, fill, h, input, link as anchor, quiet, select, values } from "../dom.js";
+import { button, field, fill, h, input, link as anchor, mutedText, select, values } from "../dom.js";
 import { language, t } from "../text.js";
 import { device, message, now, refreshAccess, remember, title } from "./device.js";
 import { isSameName } from "./fold.js";
@@ -13,7 +13,11 @@ const GATE_BYTES_MAX = 64;
 /** @param {string} text */
 export const pairingCode = (text) => new URLSearchParams(text.split("#")[1]).get("pair");
 
-/** @param {Child} fields @param {Child} submit @param {(given: Record<string, string>) => Promise<void>} onSubmit */
+/**
+ * @param {Child} fields
+ * @param {Child} submit
+ * @param {(given: Record<string, string>) => Promise<void>} onSubmit
+ */
 function form(fields, submit, onSubmit) {
   const problem = h("p", { class: "problem", role: "alert" });
   const element = h("form", {}, fields, submit, problem);
@@ -33,11 +37,18 @@ function languageButton() {
   return h("button", { lang, onclick }, name);
 }
 
-/** @param {(code?: string | null) => Promise<void>} enter Pairs if there is a code, and opens the next screen. @param {AbortSignal} signal */
+/**
+ * @param {(code?: string | null) => Promise<void>} enter Pairs if there is a code, and opens the next screen.
+ * @param {AbortSignal} signal
+ */
 export function welcome(enter, signal) {
-  const [camera, problem] = [h("div", { class: "stack" }), h("p", { class: "problem", role: "alert" })];
-  const onCode = async (/** @type {string} */ text) =>
-    pairingCode(text) ? enter(pairingCode(text)) : void fill(problem, t("scanner.pair.wrong"));
+  const camera = h("div", { class: "stack" });
+  const problem = h("p", { class: "problem", role: "alert" });
+  /** @param {string} text */
+  async function onCode(text) {
+    if (pairingCode(text)) await enter(pairingCode(text));
+    else fill(problem, t("scanner.pair.wrong"));
+  }
   return [
     h("h1", {}, t("scanner.title")),
     h("p", {}, t("scanner.pair.how")),
@@ -60,17 +71,24 @@ export function welcome(enter, signal) {
       },
     ),
     anchor(t("scanner.session"), "/"),
-    quiet(t("scanner.install")),
+    mutedText(t("scanner.install")),
     languageButton(),
   ];
 }
 
-/** A pairing allows only a number after the name of a door. @param {string} gate @param {string[]} doors */
+/**
+ * A pairing allows only a number after the name of a door.
+ * @param {string} gate
+ * @param {string[]} doors
+ */
 const isAllowed = (gate, doors) =>
   !doors.length ||
   doors.some((door) => isSameName(door, gate) || isSameName(door, gate.replace(/[ _#-]*\p{N}+$/u, "")));
 
-/** Returns the phone's name if that can be its gate, or else its first door. @param {import("./device.js").Access} access */
+/**
+ * Returns the phone's name if that can be its gate, or else its first door.
+ * @param {import("./device.js").Access} access
+ */
 export const suggestedGate = ({ name, doors, is_paired }) =>
   is_paired && isAllowed(name, doors) && fits(name) ? name : (doors[0] ?? "");
 
@@ -83,7 +101,10 @@ async function leave() {
   if (confirm(count ? t("scanner.leave.waiting", { count }) : t("scanner.leave.ask"))) await wipe(t("scanner.wiped"));
 }
 
-/** @param {import("./device.js").Access} access @param {() => Promise<void>} enter */
+/**
+ * @param {import("./device.js").Access} access
+ * @param {() => Promise<void>} enter
+ */
 export function position(access, enter) {
   const { events, doors } = access;
   const distance = (/** @type {import("./device.js").Show} */ show) =>
@@ -129,6 +150,6 @@ export function position(access, enter) {
       ? form(fields, h("button", { class: "primary" }, t("scanner.start")), start)
       : h("p", {}, t("scanner.none")),
     h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), leave)),
-    quiet(t("scanner.install")),
+    mutedText(t("scanner.install")),
   ];
 }

@@ -10,11 +10,17 @@ const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 /** @param {bigint} value */
 const reduce = (value) => ((value % PRIME) + PRIME) % PRIME;
 
-/** @param {bigint} base @param {bigint} exponent */
+/**
+ * @param {bigint} base
+ * @param {bigint} exponent
+ */
 const power = (base, exponent) =>
   [...exponent.toString(2)].reduce((value, bit) => reduce(value * value * (bit === "1" ? base : 1n)), 1n);
 
-/** @param {bigint} dividend @param {bigint} divisor */
+/**
+ * @param {bigint} dividend
+ * @param {bigint} divisor
+ */
 const divide = (dividend, divisor) => reduce(dividend * power(divisor, PRIME - 2n));
 
 /** @param {Bytes} bytes */
@@ -22,7 +28,11 @@ const littleEndian = (bytes) => bytes.reduceRight((value, byte) => (value << 8n)
 
 const CURVE_D = divide(-121665n, 121666n);
 
-/** Decodes a point that is known to be on the curve. @param {bigint} encoded @returns {Point} */
+/**
+ * Decodes a point that is known to be on the curve.
+ * @param {bigint} encoded
+ * @returns {Point}
+ */
 function point(encoded) {
   const y = BigInt.asUintN(255, encoded);
   const square = divide(y * y - 1n, reduce(CURVE_D * y * y + 1n));
@@ -32,7 +42,11 @@ function point(encoded) {
   return [x, y, 1n, reduce(x * y)];
 }
 
-/** @param {Point} one @param {Point} other @returns {Point} */
+/**
+ * @param {Point} one
+ * @param {Point} other
+ * @returns {Point}
+ */
 function add([x1, y1, z1, t1], [x2, y2, z2, t2]) {
   const [xTop, yTop, z, t] = [x1 * y2 + y1 * x2, y1 * y2 + x1 * x2, z1 * z2, CURVE_D * t1 * t2].map(
     (value) => value % PRIME,
@@ -42,22 +56,33 @@ function add([x1, y1, z1, t1], [x2, y2, z2, t2]) {
 
 const BASE = point(divide(4n, 5n));
 
-/** @param {Bytes} key @param {Bytes} signature @param {Bytes} payload */
+/**
+ * @param {Bytes} key
+ * @param {Bytes} signature
+ * @param {Bytes} payload
+ */
 export async function verifyByArithmetic(key, signature, payload) {
-  const [commitment, scalar] = [signature.subarray(0, 32), littleEndian(signature.subarray(32))];
+  const commitment = signature.subarray(0, 32);
+  const scalar = littleEndian(signature.subarray(32));
   const hash = await crypto.subtle.digest("SHA-512", Uint8Array.of(...commitment, ...key, ...payload));
-  const [challenge, negatedKey] = [littleEndian(new Uint8Array(hash)) % ORDER, point(littleEndian(key) ^ (1n << 255n))];
+  const challenge = littleEndian(new Uint8Array(hash)) % ORDER;
+  const negatedKey = point(littleEndian(key) ^ (1n << 255n));
   let sum = [0n, 1n, 1n, 0n];
   for (let bit = 255n; bit >= 0n; bit--) {
     sum = add(sum, sum);
     if ((scalar >> bit) & 1n) sum = add(sum, BASE);
     if ((challenge >> bit) & 1n) sum = add(sum, negatedKey);
   }
-  const [x, y] = [divide(sum[0], sum[2]), divide(sum[1], sum[2])];
+  const x = divide(sum[0], sum[2]);
+  const y = divide(sum[1], sum[2]);
   return scalar < ORDER && (y | ((x & 1n) << 255n)) === littleEndian(commitment);
 }
 
-/** @param {Bytes} key @param {Bytes} signature @param {Bytes} payload */
+/**
+ * @param {Bytes} key
+ * @param {Bytes} signature
+ * @param {Bytes} payload
+ */
 export const verify = (key, signature, payload) =>
   crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]).then(
     (imported) => crypto.subtle.verify("Ed25519", imported, signature, payload),

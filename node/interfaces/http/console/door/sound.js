@@ -27,10 +27,8 @@ export function play(tone) {
   const { hertz, seconds, vibration } = SIGNALS[tone];
   if (navigator.userActivation?.hasBeenActive) navigator.vibrate?.(vibration);
   for (const [index, frequency] of hertz.entries()) {
-    const [note, start] = [
-      new OscillatorNode(audio, { type: "square", frequency }),
-      audio.currentTime + index * (seconds + 0.05),
-    ];
+    const note = new OscillatorNode(audio, { type: "square", frequency });
+    const start = audio.currentTime + index * (seconds + 0.05);
     note.connect(new GainNode(audio, { gain: 0.2 })).connect(audio.destination);
     note.start(start);
     note.stop(start + seconds);

@@ -19,7 +19,11 @@ tabs.onmessage = () => {
   dispatchEvent(new Event("replaced"));
 };
 
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
+/**
+ * @template T
+ * @param {IDBRequest<T>} request
+ * @returns {Promise<T>}
+ */
 const result = (request) =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
@@ -34,7 +38,10 @@ async function connect() {
 
 let connection = connect();
 
-/** @param {string} name @param {IDBTransactionMode} mode */
+/**
+ * @param {string} name
+ * @param {IDBTransactionMode} mode
+ */
 async function begin(name, mode) {
   try {
     return (await connection).transaction(name, mode).objectStore(name);
@@ -44,7 +51,11 @@ async function begin(name, mode) {
   }
 }
 
-/** Returns a store's values in the order of their keys. @param {string} name @returns {Promise<any[]>} */
+/**
+ * Returns a store's values in the order of their keys.
+ * @param {string} name
+ * @returns {Promise<any[]>}
+ */
 export const read = (name) =>
   begin(name, "readonly")
     .then((store) => result(store.getAll()))
@@ -53,7 +64,11 @@ export const read = (name) =>
       return [];
     });
 
-/** Runs one transaction, and returns whether it was stored. @param {string} name @param {(store: IDBObjectStore) => unknown} change */
+/**
+ * Runs one transaction, and returns whether it was stored.
+ * @param {string} name
+ * @param {(store: IDBObjectStore) => unknown} change
+ */
 export async function write(name, change) {
   if (storage.isClosed) return false;
   try {
@@ -67,7 +82,10 @@ export async function write(name, change) {
   }
 }
 
-/** Empties stores, and ignores every later write. @param {string[]} names */
+/**
+ * Empties stores, and ignores every later write.
+ * @param {string[]} names
+ */
 export function clearAndClose(names = STORES) {
   const clearing = names.map((name) => write(name, (store) => store.clear()));
   storage.isClosed = true;

@@ -1,4 +1,4 @@
-// The phone's regular contact with the node: it checks the pairing, uploads scans, and downloads changes.
+// Synchronises the phone with the node at intervals: it checks the pairing, uploads scans, and downloads changes.
 
 import { t } from "../text.js";
 import {
@@ -17,7 +17,8 @@ import { entries, forget, markSent, settle, waiting } from "./journal.js";
 import { applyUpdate, clearList, list } from "./list.js";
 import { clearAndClose, storage } from "./storage.js";
 
-const [ONLINE_MS, OFFLINE_MS] = [15_000, 5000];
+const ONLINE_MS = 15_000;
+const OFFLINE_MS = 5000;
 /** The report costs the node more as the venue fills, so a phone waits this long per thousand people inside. */
 const REPORT_MS = 3000;
 const UPLOAD_MAX = 500;
@@ -38,7 +39,11 @@ export const offlineBundle = () =>
 
 export const announce = () => dispatchEvent(new Event("changed"));
 
-/** Deletes the phone's data and loads the page again, which clears its memory too. @param {string} notice @param {string[]} [stores] */
+/**
+ * Deletes the phone's data and loads the page again, which clears its memory too.
+ * @param {string} notice
+ * @param {string[]} [stores]
+ */
 export async function wipe(notice, stores) {
   if (storage.isClosed) return;
   await clearAndClose(stores);
@@ -76,12 +81,13 @@ export async function upload() {
       : queue.filter((entry) => entry.eventId === eventId && entry.scan.gate === gate).slice(0, UPLOAD_MAX);
     try {
       if (first.isUndone) await post(gatePath("/undo", eventId), { ticket, scan_id, gate });
-      else
+      else {
         await post(
           gatePath("/scans", eventId),
           { scans: batch.map(({ ticket, scan }) => ({ ticket, ...scan })) },
           30_000,
         );
+      }
       link.reportDueMs = 0;
       await markSent(batch);
     } catch (error) {
@@ -98,8 +104,9 @@ async function download(eventId) {
   while (device.show?.event_id === eventId && !storage.isClosed) {
     const askedMs = Date.now();
     const update = await get(gatePath(`/updates?cursor=${list.cursor}`, eventId), 60_000);
-    if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS)
+    if (!list.cursor || Date.now() - askedMs < CLOCK_ROUND_TRIP_MAX_MS) {
       remember({ aheadMs: update.bundle.made_at_ms - Date.now() });
+    }
     // A new key means that test mode has ended. Its tickets are gone, and real ones get their numbers.
     if (list.bundle && list.bundle.public_key !== update.bundle.public_key) {
       await forget(
@@ -114,7 +121,7 @@ async function download(eventId) {
   }
 }
 
-async function contact() {
+async function synchronise() {
   try {
     await refreshAccess();
   } catch (error) {
@@ -140,8 +147,9 @@ async function contact() {
   announce();
   if (link.report && Date.now() < link.reportDueMs) return;
   const report = await get(gatePath("", eventId)).catch(() => link.report);
-  if (report && eventId === device.show?.event_id)
+  if (report && eventId === device.show?.event_id) {
     Object.assign(link, { report, reportDueMs: Date.now() + Math.floor(report.inside / 1000) * REPORT_MS });
+  }
 }
 
 let timer = 0;
@@ -154,7 +162,7 @@ async function run() {
   clearTimeout(timer);
   if (storage.isClosed || !(device.key || device.access)) return;
   try {
-    await contact();
+    await synchronise();
   } catch (error) {
     if (isOutage(error)) link.isOnline = false;
     else link.problem = message(error);
@@ -164,5 +172,5 @@ async function run() {
   timer = setTimeout(sync, link.isOnline ? ONLINE_MS : OFFLINE_MS);
 }
 
-/** Returns after a contact, successful or not, that began after this call. */
+/** Returns after a synchronisation, successful or not, that began after this call. */
 export const sync = () => (queued ??= running = running.then(run));

@@ -24,27 +24,40 @@ function typeName(type) {
   return inLanguage(names) || Object.values(names)[0] || type;
 }
 
-/** @param {string} id @param {string} type @param {string} place */
+/**
+ * @param {string} id
+ * @param {string} type
+ * @param {string} place
+ */
 export const describe = (id, type, place) =>
   [id && t("scanner.ticket", { number: ticketId(id).number }), seatName(place), typeName(type)]
     .filter(Boolean)
     .join(" · ");
 
-/** Returns the name that the ticket list has now. @param {string} id */
+/**
+ * Returns the name that the ticket list has now.
+ * @param {string} id
+ */
 export function listedName(id) {
   const ticket = offlineBundle() && byNumber(id);
   return ticket?.holder || ticket?.buyer || "";
 }
 
-/** Returns the colour, the headline and the advice. @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
+/**
+ * Returns the colour, the headline and the advice.
+ * @param {import("./judge.js").Claim} claim
+ * @param {Verdict} verdict
+ */
 function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
   // An exit accepts used tickets too, so it must not look or sound like an entry.
   if (passes && exit) return ["out", t("scanner.goodbye"), ""];
-  if (passes && isOffline && offlineBundle()?.real_names)
+  if (passes && isOffline && offlineBundle()?.real_names) {
     return ["unknown", t("scanner.identify"), t("scanner.compare")];
-  if (passes && by === "number" && !readNumber(text)?.letters)
+  }
+  if (passes && by === "number" && !readNumber(text)?.letters) {
     return ["unknown", t("scanner.date"), t("scanner.date.hint")];
+  }
   if (passes) return ["yes", t("scanner.enter"), ""];
   if (isOffline && advice === NOT_FOUND) return ["no", t("scanner.stop"), t("scanner.nothing.offline")];
   const eventId = staticCode(text)?.eventId;
@@ -61,17 +74,20 @@ function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
 
 /** @param {AbortSignal} signal */
 export function verdictPanel(signal) {
-  const [headline, advice, name, ticket, footer] = [
-    h("p", { class: "word" }),
-    h("p", { class: "advice" }),
-    h("p"),
-    h("p"),
-    h("small"),
-  ];
+  const headline = h("p", { class: "word" });
+  const advice = h("p", { class: "advice" });
+  const name = h("p");
+  const ticket = h("p");
+  const footer = h("small");
   const element = h("div", { id: "verdict", role: "status", "data-count": 0 }, headline, advice, name, ticket, footer);
-  let [fading, shownId] = [0, ""];
+  let fading = 0;
+  let shownId = "";
 
-  /** @param {string} tone @param {string} words @param {Verdict} [verdict] */
+  /**
+   * @param {string} tone
+   * @param {string} words
+   * @param {Verdict} [verdict]
+   */
   function say(tone, words, why = "", verdict = undefined) {
     clearTimeout(fading);
     shownId = verdict?.ticket ?? "";
@@ -98,7 +114,10 @@ export function verdictPanel(signal) {
     fill(footer);
   }
 
-  /** @param {import("./judge.js").Claim} claim @param {Verdict} verdict */
+  /**
+   * @param {import("./judge.js").Claim} claim
+   * @param {Verdict} verdict
+   */
   function show(claim, verdict) {
     const [tone, words, why] = wording(claim, verdict);
     say(tone, words, why, verdict);

@@ -1,15 +1,16 @@
 // The camera's picture, with its torch and its problems.
 
 import { watchCamera } from "../camera/camera.js";
-import { button, fill, h, quiet } from "../dom.js";
+import { button, fill, h, mutedText } from "../dom.js";
 import { t } from "../text.js";
 
-/** @param {(text: string) => Promise<void>} onCode @param {AbortSignal} signal Stops the camera. */
+/**
+ * @param {(text: string) => Promise<void>} onCode
+ * @param {AbortSignal} signal Stops the camera.
+ */
 export function viewfinder(onCode, signal) {
-  const [video, controls] = [
-    h("video", { id: "camera", hidden: true, "aria-hidden": "true" }),
-    h("div", { class: "stack" }),
-  ];
+  const video = h("video", { id: "camera", hidden: true, "aria-hidden": "true" });
+  const controls = h("div", { class: "stack" });
   const torch = button(t("camera.torch"), () => {
     const isOn = torch.getAttribute("aria-pressed") !== "true";
     torch.setAttribute("aria-pressed", String(isOn));
@@ -23,7 +24,7 @@ export function viewfinder(onCode, signal) {
       controls,
       state === "on"
         ? camera.hasTorch() && torch
-        : [quiet(t(`camera.${state}`)), button(t("camera.retry"), () => camera.start())],
+        : [mutedText(t(`camera.${state}`)), button(t("camera.retry"), () => camera.start())],
     );
   }
   const camera = watchCamera(video, { onCode, onState });

@@ -12,13 +12,23 @@ export const SIDES = { front: 0, left: 90, right: -90, behind: 180 };
 /** @param {Drawing} drawing */
 export const stageOf = ({ items }) => items.find(({ kind }) => kind === "stage");
 
-/** Replaces the items that have the same IDs. @param {Drawing} drawing @param {Item[]} items @returns {Drawing} */
+/**
+ * Replaces the items that have the same IDs.
+ * @param {Drawing} drawing
+ * @param {Item[]} items
+ * @returns {Drawing}
+ */
 export function replace(drawing, items) {
   const byId = new Map(items.map((item) => [item.id, item]));
   return items.length ? { ...drawing, items: drawing.items.map((item) => byId.get(item.id) ?? item) } : drawing;
 }
 
-/** Makes a shape the stage. The old stage becomes a shape. @param {Drawing} drawing @param {number} id @param {string} label Unless it has one. */
+/**
+ * Makes a shape the stage. The old stage becomes a shape.
+ * @param {Drawing} drawing
+ * @param {number} id
+ * @param {string} label Unless it has one.
+ */
 export const makeStage = (drawing, id, label) =>
   replace(
     drawing,
@@ -28,30 +38,50 @@ export const makeStage = (drawing, id, label) =>
     }),
   );
 
-/** @param {Drawing} drawing @param {Item} item @returns {Drawing} */
+/**
+ * @param {Drawing} drawing
+ * @param {Item} item
+ * @returns {Drawing}
+ */
 export const add = (drawing, item) => ({
   ...drawing,
   items: [...drawing.items, { ...item, id: nextId(drawing.items) }],
 });
 
-/** @param {Drawing} drawing @param {Item[]} items @returns {Drawing} */
+/**
+ * @param {Drawing} drawing
+ * @param {Item[]} items
+ * @returns {Drawing}
+ */
 export const remove = (drawing, items) => ({
   ...drawing,
   items: drawing.items.filter((item) => !items.includes(item)),
 });
 
-/** @template {Item} I @param {I} item @param {number} right @param {number} down @returns {I} */
+/**
+ * @template {Item} I
+ * @param {I} item
+ * @param {number} right
+ * @param {number} down
+ * @returns {I}
+ */
 export const moved = (item, right, down) => ({
   ...item,
   x: rounded(clamp(item.x + right, -REACH_MAX, REACH_MAX)),
   y: rounded(clamp(item.y + down, -REACH_MAX, REACH_MAX)),
 });
 
-/** Returns the point that items turn around. @param {Item[]} items */
+/**
+ * Returns the point that items turn around.
+ * @param {Item[]} items
+ */
 export const pivotOf = (items) =>
   items.length === 1 ? placing(items[0])(centreOf(layoutOf(items[0]).frame)) : centreOf(boxAround(items));
 
-/** @param {Item[]} items @param {number} angle */
+/**
+ * @param {Item[]} items
+ * @param {number} angle
+ */
 export function turned(items, angle) {
   const pivot = pivotOf(items);
   return items.map((item) => {
@@ -60,11 +90,18 @@ export function turned(items, angle) {
   });
 }
 
-/** @param {Item} item @param {Point} target */
+/**
+ * @param {Item} item
+ * @param {Point} target
+ */
 export const faced = (item, target) => turned([item], Math.round(facing(pivotOf([item]), target)) - item.angle)[0];
 
-/** Moves an item away from the stage, on one side of it, until it is clear of everything else.
- * @param {Drawing} drawing @param {Item} item @param {number} side One of `SIDES`. */
+/**
+ * Moves an item away from the stage, on one side of it, until it is clear of everything else.
+ * @param {Drawing} drawing
+ * @param {Item} item
+ * @param {number} side One of `SIDES`.
+ */
 export function beside(drawing, item, side) {
   const stage = stageOf(drawing) ?? { ...centreOf(boxAround(drawing.items)), angle: 0 };
   const start = { ...item, x: stage.x, y: stage.y, angle: normalAngle(stage.angle + side) };
@@ -75,31 +112,42 @@ export function beside(drawing, item, side) {
   const away = placing({ x: 0, y: 0, angle: start.angle });
   for (let step = 0; ; step += 10) {
     const { x, y } = away({ x: 0, y: step });
-    if (!taken.some((box) => overlap(box, { left: left + x, right: right + x, top: top + y, bottom: bottom + y })))
+    if (!taken.some((box) => overlap(box, { left: left + x, right: right + x, top: top + y, bottom: bottom + y }))) {
       return moved(start, x, y);
+    }
   }
 }
 
-/** Puts items on one line, equally far apart. @param {Item[]} items @param {"x" | "y"} axis The direction of the line. */
+/**
+ * Puts items on one line, equally far apart.
+ * @param {Item[]} items
+ * @param {"x" | "y"} axis The direction of the line.
+ */
 export function linedUp(items, axis) {
   const sorted = items.toSorted((a, b) => a[axis] - b[axis]);
-  const [first, last] = [sorted[0], sorted[sorted.length - 1]];
-  return sorted.map((item, at) => ({
+  const first = sorted[0];
+  const last = sorted[sorted.length - 1];
+  return sorted.map((item, index) => ({
     ...item,
     x: first.x,
     y: first.y,
-    [axis]: rounded(first[axis] + ((last[axis] - first[axis]) * at) / (items.length - 1)),
+    [axis]: rounded(first[axis] + ((last[axis] - first[axis]) * index) / (items.length - 1)),
   }));
 }
 
-/** Renames a new item so that its seats can be told from all others. @param {Drawing} drawing @param {Item} item @returns {Item} */
+/**
+ * Renames a new item so that its seats can be distinguished from all others.
+ * @param {Drawing} drawing
+ * @param {Item} item
+ * @returns {Item}
+ */
 export function distinct({ items }, item) {
   if (item.kind === "standing") return { ...item, label: unusedName(item.label, sectionNames(items)) };
   if (!isBlock(item)) return item;
   const rows = items.flatMap((other) =>
     isBlock(other) && folded(other.section) === folded(item.section) ? layoutOf(other).rows : [],
   );
-  if (item.kind === "table")
+  if (item.kind === "table") {
     return {
       ...item,
       label: unusedName(
@@ -107,6 +155,7 @@ export function distinct({ items }, item) {
         rows.map(({ label }) => label),
       ),
     };
+  }
   const names = (/** @type {typeof rows} */ list) =>
     list.flatMap(({ label, seats }) => seats.map(({ number }) => `${label}\n${number}`));
   const taken = new Set(names(rows));
@@ -115,14 +164,24 @@ export function distinct({ items }, item) {
     : item;
 }
 
-/** A hall has one stage and one picture. @param {Item} item */
+/**
+ * A hall has one stage and one picture.
+ * @param {Item} item
+ */
 export const isCopyable = ({ kind }) => kind !== "stage" && kind !== "picture";
 
-/** @param {Drawing} drawing @param {Item[]} copies */
+/**
+ * @param {Drawing} drawing
+ * @param {Item[]} copies
+ */
 const addCopies = (drawing, copies) =>
   copies.filter(isCopyable).reduce((next, copy) => add(next, distinct(next, copy)), drawing);
 
-/** Adds copies beside the items, or below them if they form a line. @param {Drawing} drawing @param {Item[]} items */
+/**
+ * Adds copies beside the items, or below them if they form a line.
+ * @param {Drawing} drawing
+ * @param {Item[]} items
+ */
 export function duplicate(drawing, items) {
   const { left, top, right, bottom } = boxAround(items, PITCH * 0.6);
   const [width, height] = [right - left, bottom - top].map((length) => Math.ceil(length / 5) * 5);
@@ -132,7 +191,10 @@ export function duplicate(drawing, items) {
   );
 }
 
-/** @param {Block["marks"]} marks @param {(row: number) => number} countOf */
+/**
+ * @param {Block["marks"]} marks
+ * @param {(row: number) => number} countOf
+ */
 function flippedMarks(marks, countOf) {
   return Object.fromEntries(
     Object.entries(marks).map(([row, line]) => {
@@ -149,7 +211,11 @@ function flippedMarks(marks, countOf) {
   );
 }
 
-/** Swaps an item's left and right. @param {Item} item @returns {Item} */
+/**
+ * Swaps an item's left and right.
+ * @param {Item} item
+ * @returns {Item}
+ */
 function flipped(item) {
   if (!isBlock(item)) return { ...item, corners: item.corners?.map(({ x, y }) => ({ x: -x, y })) };
   if (item.kind === "table") return item;
@@ -178,7 +244,11 @@ function flipped(item) {
   };
 }
 
-/** Adds mirror images on the other side of the stage's centre line. @param {Drawing} drawing @param {Item[]} items */
+/**
+ * Adds mirror images on the other side of the stage's centre line.
+ * @param {Drawing} drawing
+ * @param {Item[]} items
+ */
 export function mirror(drawing, items) {
   const box = boxAround(items);
   const middle = (stageOf(drawing) ?? centreOf(boxAround(drawing.items))).x;

@@ -14,13 +14,17 @@ import { totals } from "./review.js";
 
 const BANDS_MAX = 80;
 
-/** @param {import("./state.js").State} state @param {import("./fields.js").Fields} fields */
+/**
+ * @param {import("./state.js").State} state
+ * @param {import("./fields.js").Fields} fields
+ */
 export function bandList(state, fields) {
   return h(
     "div",
     { class: "hall-list" },
-    state.drawing.bands.map(({ id }, at) => {
-      const [swatch, band] = [h("i"), () => state.drawing.bands[at]];
+    state.drawing.bands.map(({ id }, index) => {
+      const swatch = h("i");
+      const band = () => state.drawing.bands[index];
       const label = [
         swatch,
         h(
@@ -44,28 +48,39 @@ export function bandList(state, fields) {
   );
 }
 
-/** @param {import("./state.js").State} state @param {import("./fields.js").Fields} fields */
+/**
+ * @param {import("./state.js").State} state
+ * @param {import("./fields.js").Fields} fields
+ */
 export function bandForm(state, fields) {
   const bands = () => state.drawing.bands;
   const at = () => bands().findIndex(({ id }) => id === state.band);
-  /** @param {Band[]} list @param {unknown} [gesture] */
+  /**
+   * @param {Band[]} list
+   * @param {unknown} [gesture]
+   */
   const save = (list, gesture) => state.edit({ ...state.drawing, bands: list }, gesture);
-  /** @param {Partial<Band>} changes @param {unknown} gesture */
+  /**
+   * @param {Partial<Band>} changes
+   * @param {unknown} gesture
+   */
   const change = (changes, gesture) => save(bands().with(at(), { ...bands()[at()], ...changes }), gesture);
-  /** @param {string} name @param {unknown} gesture */
+  /**
+   * @param {string} name
+   * @param {unknown} gesture
+   */
   function rename(name, gesture) {
-    if (bands().some((other) => other.id !== state.band && folded(other.name) === folded(name)))
+    if (bands().some((other) => other.id !== state.band && folded(other.name) === folded(name))) {
       return t("hall.error.band");
+    }
     return Object.keys(readCategory(name).mark).length ? t("hall.error.reserved") : change({ name }, gesture);
   }
   function add() {
-    const [id, name] = [
-      nextId(bands()),
-      unusedName(
-        t("hall.band.new", { number: bands().length + 1 }),
-        bands().map((band) => band.name),
-      ),
-    ];
+    const id = nextId(bands());
+    const name = unusedName(
+      t("hall.band.new", { number: bands().length + 1 }),
+      bands().map((band) => band.name),
+    );
     save([
       ...bands(),
       {
@@ -76,12 +91,21 @@ export function bandForm(state, fields) {
     ]);
     state.set({ band: id });
   }
-  /** @param {HTMLButtonElement} element @param {() => unknown} isPossible */
-  const when = (element, isPossible) => (fields.watch(() => (element.disabled = !isPossible())), element);
-  /** @param {string} way @param {number} step */
-  const move = (way, step) =>
+  /**
+   * @param {HTMLButtonElement} element
+   * @param {() => unknown} isPossible
+   */
+  const when = (element, isPossible) => {
+    fields.watch(() => (element.disabled = !isPossible()));
+    return element;
+  };
+  /**
+   * @param {string} direction
+   * @param {number} step
+   */
+  const move = (direction, step) =>
     when(
-      iconButton(way, t(`hall.band.${way}`), () =>
+      iconButton(direction, t(`hall.band.${direction}`), () =>
         save(
           bands()
             .toSpliced(at(), 1)

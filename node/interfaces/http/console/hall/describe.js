@@ -26,7 +26,10 @@ export function itemName(item) {
   return `${item.section} · ${[...new Set([rows[0].label, rows[rows.length - 1].label])].join("–")}`;
 }
 
-/** @param {Drawing} drawing @param {Seat} seat */
+/**
+ * @param {Drawing} drawing
+ * @param {Seat} seat
+ */
 const seatName = (drawing, seat) =>
   t("map.seat", {
     section: blockOf(drawing, seat).section,
@@ -34,7 +37,10 @@ const seatName = (drawing, seat) =>
     seat: seat.number,
   });
 
-/** @param {import("./state.js").State} state @param {Seat} seat */
+/**
+ * @param {import("./state.js").State} state
+ * @param {Seat} seat
+ */
 export function seatDetails({ drawing, seats }, seat) {
   if (seat.removed) return t("hall.seat.removed");
   const facts = [
@@ -58,7 +64,10 @@ export const capacity = (counts) =>
     .map((name) => t(`hall.count.${name}`, { count: counts[name] }).replaceAll(" ", "\u00a0"))
     .join(" · ") || t("hall.count.none");
 
-/** @param {Drawing} drawing @param {import("./review.js").Finding} finding */
+/**
+ * @param {Drawing} drawing
+ * @param {import("./review.js").Finding} finding
+ */
 export const findingText = (drawing, { kind, seats, item }) =>
   t(`hall.finding.${kind}`, {
     count: seats.length,

@@ -37,15 +37,16 @@ export const COLOURS = ["#c2410c", "#2563eb", "#0f8a6a", "#9333ea", "#ca8a04", "
 /**
  * @typedef {object} Grid
  * @property {number} rows
- * @property {number} seats In the front row. They are the columns from 0; seats added on the left have negative columns.
+ * @property {number} seats In the front row. They are the columns from 0; seats added on the left have negative
+ *   columns.
  * @property {number} growLeft Seats added with each row. It may be a fraction.
  * @property {number} growRight
  * @property {number} curve The arc of the front row, in degrees.
  * @property {number} seatGap
  * @property {number} rowGap
  * @property {boolean} stagger
- * @property {number[]} aisles After so many seats of the front row.
- * @property {number[]} crossAisles After so many rows.
+ * @property {number[]} aisles For each aisle, the number of front-row seats before it.
+ * @property {number[]} crossAisles For each cross aisle, the number of rows before it.
  */
 /** @typedef {Record<string, string | number>} Kept Fields of an imported plan that the editor only passes on. */
 /** @typedef {{label: string, kept?: Kept, seats: (Point & {number: string, kept?: Kept})[]}} ImportedRow */
@@ -77,8 +78,11 @@ const PLACED = { id: 0, x: 0, y: 0, angle: 0 };
 const SEATING = { ...PLACED, section: "", band: 1, numbering: "all", firstSeat: 1, countsRemoved: false, marks: {} };
 const LETTERED = { lettering: "letters", firstRow: 1, fromBack: false, rowNames: {} };
 
-/** @param {Partial<Rows>} given @returns {Rows} */
-export const newRows = (given) => ({
+/**
+ * @param {Partial<Rows>} overrides
+ * @returns {Rows}
+ */
+export const newRows = (overrides) => ({
   kind: "rows",
   ...SEATING,
   ...LETTERED,
@@ -92,50 +96,81 @@ export const newRows = (given) => ({
   stagger: false,
   aisles: [],
   crossAisles: [],
-  ...given,
+  ...overrides,
 });
 
-/** @param {Partial<Imported>} given @returns {Imported} */
-export const newImported = (given) => ({
+/**
+ * @param {Partial<Imported>} overrides
+ * @returns {Imported}
+ */
+export const newImported = (overrides) => ({
   kind: "imported",
   ...SEATING,
   ...LETTERED,
   numbering: "",
   lettering: "",
   lines: [],
-  ...given,
+  ...overrides,
 });
 
-/** @param {Partial<Table>} given @returns {Table} */
-export const newTable = (given) => ({ kind: "table", ...SEATING, label: "1", shape: "round", seats: 8, ...given });
+/**
+ * @param {Partial<Table>} overrides
+ * @returns {Table}
+ */
+export const newTable = (overrides) => ({
+  kind: "table",
+  ...SEATING,
+  label: "1",
+  shape: "round",
+  seats: 8,
+  ...overrides,
+});
 
-/** @param {Area["kind"]} kind @param {Partial<Area>} given @returns {Area} */
-export const newArea = (kind, given) => ({
+/**
+ * @param {Area["kind"]} kind
+ * @param {Partial<Area>} overrides
+ * @returns {Area}
+ */
+export const newArea = (kind, overrides) => ({
   kind,
   ...PLACED,
   label: "",
   shape: "rectangle",
   width: 300,
   height: 100,
-  ...given,
+  ...overrides,
 });
 
-/** @param {Item} item @returns {item is Block} */
+/**
+ * @param {Item} item
+ * @returns {item is Block}
+ */
 export const isBlock = (item) => "marks" in item;
 
 /** @param {{id: number}[]} list */
 export const nextId = (list) => list.reduce((most, { id }) => Math.max(most, id), 0) + 1;
 
-/** Returns the form in which names are compared. @param {string} name */
+/**
+ * Returns the form in which names are compared.
+ * @param {string} name
+ */
 export const folded = (name) => name.replace(/\s/g, "").toLowerCase();
 
-/** Returns the names of all sections, including standing areas. @param {Item[]} items */
+/**
+ * Returns the names of all sections, including standing areas.
+ * @param {Item[]} items
+ */
 export const sectionNames = (items) => [
   ...new Set(items.flatMap((item) => (isBlock(item) ? item.section : item.kind === "standing" ? item.label : []))),
 ];
 
-/** Computes a value once for each version of an item or drawing.
- * @template {object} K @template V @param {(key: K) => V} compute @returns {((key: K) => V) & {forget: (key: K) => void}} */
+/**
+ * Computes a value once for each version of an item or drawing.
+ * @template {object} K
+ * @template V
+ * @param {(key: K) => V} compute
+ * @returns {((key: K) => V) & {forget: (key: K) => void}}
+ */
 export function cached(compute) {
   const known = new WeakMap();
   const get = (/** @type {K} */ key) => known.get(key) ?? known.set(key, compute(key)).get(key);

@@ -3,9 +3,9 @@
 /** @import { Drawing } from "./drawing.js" */
 /** @import { Draft } from "./drafts.js" */
 import { withQuery } from "../api.js";
-import { action, ask, dialog, notify, submit, tell } from "../ask.js";
+import { action, dialog, formDialog, notify, showMessage, submit } from "../ask.js";
 import { callout, iconButton, saveFile } from "../components.js";
-import { bar, button, fill, h, input, link, quiet } from "../dom.js";
+import { bar, button, fill, h, input, link, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { table } from "../table.js";
 import { t } from "../text.js";
@@ -41,7 +41,7 @@ const KEYS = {
 };
 
 const showKeys = () =>
-  tell(
+  showMessage(
     t("hall.keys"),
     table(
       t("hall.keys"),
@@ -50,7 +50,10 @@ const showKeys = () =>
     ),
   );
 
-/** Downloads the drawing as it is now, without the two fields that pretix does not know. @param {Drawing} drawing */
+/**
+ * Downloads the drawing as it is now, without the two fields that pretix does not know.
+ * @param {Drawing} drawing
+ */
 function exportPlan(drawing) {
   const text = JSON.stringify(toPlan(drawing), (name, value) =>
     name === "aisle_after" || name === "stage" ? undefined : value,
@@ -58,7 +61,11 @@ function exportPlan(drawing) {
   saveFile(`${drawing.name}.json`, new Blob([text], { type: "application/json" }));
 }
 
-/** Lists the drawing's mistakes, each with a button that leads to it. @param {View} view @param {() => void} close */
+/**
+ * Lists the drawing's mistakes, each with a button that leads to it.
+ * @param {View} view
+ * @param {() => void} close
+ */
 function findings(view, close) {
   const { state } = view;
   return review(state.drawing).map((finding) => {
@@ -83,7 +90,8 @@ function reviewButton(view) {
     () => dialog(t("hall.findings"), (close) => [findings(view, close), bar(button(t("close"), close))]),
     "small hall-findings",
   );
-  let [timer, reviewed] = [0, view.state.drawing.items];
+  let timer = 0;
+  let reviewed = view.state.drawing.items;
   function update() {
     const count = review(view.state.drawing).length;
     fill(element, icon("alert"), t("hall.findings.count", { count })).hidden = !count;
@@ -98,17 +106,22 @@ function reviewButton(view) {
   return element;
 }
 
-/** @param {View} view @param {Saving} saving @param {string} [then] The address to continue at. */
+/**
+ * @param {View} view
+ * @param {Saving} saving
+ * @param {string} [then] The address to continue at.
+ */
 function saveButton(view, saving, then) {
   const next = then?.startsWith("#/") ? then.split("?") : undefined;
   function proceed() {
-    if (next && !saving.page.signal.aborted)
+    if (next && !saving.page.signal.aborted) {
       location.hash = withQuery(next[0], { ...Object.fromEntries(new URLSearchParams(next[1])), hall: saving.hall.id });
+    }
   }
   function resolveConflict() {
     const name = t("hall.copy", { name: view.state.drawing.name.slice(0, NAME_MAX) });
     dialog(t("hall.conflict"), (close) => [
-      quiet(t("hall.conflict.hint")),
+      mutedText(t("hall.conflict.hint")),
       bar(
         action(t("hall.conflict.copy"), (key) => saving.saveCopy(name, key).then(close).then(proceed), "primary"),
         action(t("hall.conflict.overwrite"), () => saving.overwrite().then(close).then(proceed)),
@@ -139,13 +152,15 @@ function saveButton(view, saving, then) {
   );
 }
 
-/** Returns the canvas with its controls, and the line that describes what is pointed at. @param {View} view @param {Fields} fields */
+/**
+ * Returns the canvas with its controls, and the line that describes what is pointed at.
+ * @param {View} view
+ * @param {Fields} fields
+ */
 function drawingArea(view, fields) {
   const { state } = view;
-  const [pointed, spoken] = [
-    h("span", { class: "hall-pointed", "aria-hidden": "true" }),
-    h("span", { class: "unseen", role: "status" }),
-  ];
+  const pointed = h("span", { class: "hall-pointed", "aria-hidden": "true" });
+  const spoken = h("span", { class: "unseen", role: "status" });
   function current() {
     const {
       items,
@@ -197,7 +212,10 @@ function drawingArea(view, fields) {
   ];
 }
 
-/** @param {Page} page @param {Saving} saving */
+/**
+ * @param {Page} page
+ * @param {Saving} saving
+ */
 function restoredNotice(page, saving) {
   async function discard() {
     saving.discard();
@@ -205,30 +223,33 @@ function restoredNotice(page, saving) {
     else location.hash = "#/halls";
   }
   const confirm = () =>
-    ask(t("hall.discard"), quiet(t("hall.discard.hint")), discard, submit(t("hall.discard"), "danger"));
+    formDialog(t("hall.discard"), mutedText(t("hall.discard.hint")), discard, submit(t("hall.discard"), "danger"));
   return callout(
     "info",
     h("div", { class: "bar spread" }, t("hall.restored"), button(t("hall.discard"), confirm, "small")),
   );
 }
 
-/** @param {Page} page @param {Draft} hall @param {{base?: Drawing, isRestored?: boolean}} origin See `Saving` for `base`. */
+/**
+ * @param {Page} page
+ * @param {Draft} hall
+ * @param {{base?: Drawing, isRestored?: boolean}} origin See `Saving` for `base`.
+ */
 export function editor(page, hall, { base, isRestored }) {
-  const [state, fields] = [new State(hall.drawing), new Fields()];
+  const state = new State(hall.drawing);
+  const fields = new Fields();
   const saving = new Saving(page, state, hall, base);
   const view = new View(
     h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }),
     state,
     page.signal,
   );
-  const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((way) =>
-    iconButton(way, t(`hall.${way}`), () => state[way]()),
+  const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((command) =>
+    iconButton(command, t(`hall.${command}`), () => state[command]()),
   );
-  const [save, use, notice] = [
-    saveButton(view, saving),
-    link(t("hall.use"), "#/new", "button"),
-    h("div", {}, isRestored && restoredNotice(page, saving)),
-  ];
+  const save = saveButton(view, saving);
+  const use = link(t("hall.use"), "#/new", "button");
+  const notice = h("div", {}, isRestored && restoredNotice(page, saving));
   const organiser = input(t("event.organiser"), "organiser", {
     maxlength: 200,
     value: hall.organiser,
@@ -257,8 +278,9 @@ export function editor(page, hall, { base, isRestored }) {
     "keydown",
     (event) => {
       const command = { s: save, y: redo, z: event.shiftKey ? redo : undo }[event.key?.toLowerCase()];
-      if (!command || !(event.ctrlKey || event.metaKey) || event.altKey || document.querySelector("dialog[open]"))
+      if (!command || !(event.ctrlKey || event.metaKey) || event.altKey || document.querySelector("dialog[open]")) {
         return;
+      }
       event.preventDefault();
       command.click();
     },

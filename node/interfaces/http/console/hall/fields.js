@@ -6,7 +6,11 @@ import { t } from "../text.js";
 /** Keeps a standing area's name and band within the 200 characters of a plan's text. */
 export const NAME_MAX = 80;
 
-/** @template T @typedef {{get: () => T, set: (value: T, gesture: unknown) => string | void}} Binding `set` may return why it refuses. */
+/**
+ * @template T
+ * @typedef {{get: () => T, set: (value: T, gesture: unknown) => string | void}} Binding `set` may return why it
+ *   refuses.
+ */
 
 let lastId = 0;
 
@@ -20,7 +24,10 @@ export class Fields {
     for (const watcher of this.#watchers) watcher();
   }
 
-  /** Runs a function now and after each change. @param {() => unknown} watcher */
+  /**
+   * Runs a function now and after each change.
+   * @param {() => unknown} watcher
+   */
   watch(watcher) {
     this.#watchers.push(watcher);
     watcher();
@@ -33,7 +40,12 @@ export class Fields {
     return node;
   }
 
-  /** @param {string} label @param {HTMLInputElement | HTMLSelectElement} control @param {Binding<string>} binding @param {string} [hint] */
+  /**
+   * @param {string} label
+   * @param {HTMLInputElement | HTMLSelectElement} control
+   * @param {Binding<string>} binding
+   * @param {string} [hint]
+   */
   #field(label, control, { get, set }, hint) {
     const id = (control.id = `hall-field-${++lastId}`);
     const note = h("small", { id: `${id}-note`, "aria-live": "polite" }, hint);
@@ -59,7 +71,12 @@ export class Fields {
     return h("div", { class: "field" }, h("label", { for: id }, label), control, note);
   }
 
-  /** @param {string} label @param {Binding<string>} binding @param {Record<string, unknown>} attributes @param {string} [hint] */
+  /**
+   * @param {string} label
+   * @param {Binding<string>} binding
+   * @param {Record<string, unknown>} attributes
+   * @param {string} [hint]
+   */
   text(label, { get, set }, attributes = {}, hint) {
     const control = h("input", { maxlength: NAME_MAX, autocomplete: "off", ...attributes });
     return this.#field(
@@ -70,7 +87,13 @@ export class Fields {
     );
   }
 
-  /** @param {string} label @param {Binding<number>} binding @param {number} min @param {number} max @param {number | "any"} step */
+  /**
+   * @param {string} label
+   * @param {Binding<number>} binding
+   * @param {number} min
+   * @param {number} max
+   * @param {number | "any"} step
+   */
   number(label, { get, set }, min, max, step = 1, type = "number") {
     const control = h("input", { type, min, max, step, required: type === "number" });
     const error = () =>
@@ -83,12 +106,19 @@ export class Fields {
     });
   }
 
-  /** @param {string} label @param {Binding<string>} binding @param {(string | number)[][]} options */
+  /**
+   * @param {string} label
+   * @param {Binding<string>} binding
+   * @param {(string | number)[][]} options
+   */
   choice(label, binding, options) {
     return this.#field(label, select({}, options), binding);
   }
 
-  /** @param {string} label @param {Binding<boolean>} binding */
+  /**
+   * @param {string} label
+   * @param {Binding<boolean>} binding
+   */
   check(label, { get, set }) {
     const box = h("input", { type: "checkbox", onchange: () => set(box.checked, undefined) });
     this.watch(() => (box.checked = get()));
@@ -99,5 +129,8 @@ export class Fields {
 /** @param {Child[]} children */
 export const pair = (...children) => h("div", { class: "hall-pair" }, children);
 
-/** @param {string} title @param {Child[]} children */
+/**
+ * @param {string} title
+ * @param {Child[]} children
+ */
 export const group = (title, ...children) => h("div", { class: "hall-group" }, title && h("h3", {}, title), children);

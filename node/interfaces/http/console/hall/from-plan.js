@@ -1,13 +1,20 @@
-// Makes an imported plan editable. The server has normalised it, so its seats are in order and its aisles and stage are stated.
+// Makes an imported plan editable. The server has normalised it, so its seats are in order and its aisles and stage are
+// stated.
 
 /** @import { Area, Band, Block, Drawing, Kept, Mark, Point } from "./drawing.js" */
 import { COLOURS, FORMAT, PITCH, newArea, newImported } from "./drawing.js";
 import { boxOf, centreOf, distance, normalAngle, placing, rounded } from "./geometry.js";
 
 /** @typedef {{seat_number: string, position: Point, category: string, aisle_after?: boolean}} PlanSeat */
-/** @typedef {{shape: string, position: Point, rotation?: number, color?: string, stage?: boolean, text?: {text: string, position: Point},
- *   rectangle?: {width: number, height: number}, circle?: {radius: number}, ellipse?: {radius: Point}, polygon?: {points: Point[]}}} PlanArea */
-/** @typedef {{name: string, position: Point, rows: {row_number: string, position: Point, seats: PlanSeat[]}[], areas: PlanArea[]}} Zone */
+/**
+ * @typedef {{shape: string, position: Point, rotation?: number, color?: string, stage?: boolean, text?: {text:
+ *   string, position: Point}, rectangle?: {width: number, height: number}, circle?: {radius: number}, ellipse?:
+ *   {radius: Point}, polygon?: {points: Point[]}}} PlanArea
+ */
+/**
+ * @typedef {{name: string, position: Point, rows: {row_number: string, position: Point, seats: PlanSeat[]}[], areas:
+ *   PlanArea[]}} Zone
+ */
 /** @typedef {{name: string, categories: {name: string, color?: string}[], zones: Zone[]}} Plan */
 
 /** @type {Map<string, Mark>} */
@@ -29,7 +36,11 @@ const KEPT = [
   "border_color",
 ];
 
-/** Splits a category such as `Stalls [wheelchair]`. @param {string} category @returns {{name: string, mark: Mark}} */
+/**
+ * Splits a category such as `Stalls [wheelchair]`.
+ * @param {string} category
+ * @returns {{name: string, mark: Mark}}
+ */
 export function readCategory(category) {
   const [, name = "", list = ""] = /^(?:(.*) )?\[([^[]*)\]$/s.exec(category) ?? [];
   // In this order, a wheelchair place wins over a companion seat.
@@ -45,7 +56,11 @@ export function readCategory(category) {
 /** @param {string | undefined} color */
 const validColour = (color) => /^#[0-9a-f]{6}$/i.exec(color ?? "")?.[0].toLowerCase();
 
-/** @param {Record<string, any>} object @param {number} scale @returns {Kept} */
+/**
+ * @param {Record<string, any>} object
+ * @param {number} scale
+ * @returns {Kept}
+ */
 const keptOf = (object, scale) =>
   Object.fromEntries(
     KEPT.filter((name) => object[name] != null).map((name) => [
@@ -54,17 +69,24 @@ const keptOf = (object, scale) =>
     ]),
   );
 
-/** Plans come in any unit. Returns the factor that puts their seats at the editor's usual distance. @param {Plan} plan */
+/**
+ * Plans come in any unit. Returns the factor that puts their seats at the editor's usual distance.
+ * @param {Plan} plan
+ */
 function scaleOf({ zones }) {
   const gaps = zones.flatMap(({ rows }) =>
-    rows.flatMap(({ seats }) => seats.slice(1).map((seat, at) => distance(seat.position, seats[at].position))),
+    rows.flatMap(({ seats }) => seats.slice(1).map((seat, index) => distance(seat.position, seats[index].position))),
   );
   const sorted = Float64Array.from(gaps.filter(Boolean)).sort();
   const pitch = sorted[(sorted.length - 1) >> 1] ?? PITCH;
   return pitch >= PITCH * 0.88 && pitch <= PITCH * 1.4 ? 1 : PITCH / pitch;
 }
 
-/** @param {Zone} zone @param {number} scale @param {(category: string) => Mark} meaning */
+/**
+ * @param {Zone} zone
+ * @param {number} scale
+ * @param {(category: string) => Mark} meaning
+ */
 function readBlock(zone, scale, meaning) {
   const rows = zone.rows.filter(({ seats }) => seats.length);
   if (!rows.length) return [];
@@ -75,7 +97,9 @@ function readBlock(zone, scale, meaning) {
     })),
   );
   const centre = centreOf(boxOf(points.flat()));
-  const [x, y, { band }] = [Math.round(centre.x), Math.round(centre.y), meaning(rows[0].seats[0].category)];
+  const x = Math.round(centre.x);
+  const y = Math.round(centre.y);
+  const { band } = meaning(rows[0].seats[0].category);
   /** @type {Block["marks"]} */
   const marks = {};
   const lines = rows.map((line, row) => ({
@@ -98,7 +122,13 @@ function readBlock(zone, scale, meaning) {
   return [newImported({ section: zone.name, x, y, band, lines, marks, kept: keptOf(zone, scale) })];
 }
 
-/** @param {Zone} zone @param {PlanArea} area @param {number} scale @param {(category?: string) => Mark} meaning @returns {Area} */
+/**
+ * @param {Zone} zone
+ * @param {PlanArea} area
+ * @param {number} scale
+ * @param {(category?: string) => Mark} meaning
+ * @returns {Area}
+ */
 function readArea(zone, area, scale, meaning) {
   const { rectangle, circle, polygon, text, rotation: angle = 0 } = area;
   const radius = area.ellipse?.radius ?? (circle && { x: circle.radius, y: circle.radius });
@@ -110,7 +140,9 @@ function readArea(zone, area, scale, meaning) {
     (radius && [radius, { x: -radius.x, y: -radius.y }]) ??
     polygon?.points;
   const box = boxOf(extent ?? (text ? [text.position] : []));
-  const [centre, width, height] = [centreOf(box), box.right - box.left || 1 / scale, box.bottom - box.top || 1 / scale];
+  const centre = centreOf(box);
+  const width = box.right - box.left || 1 / scale;
+  const height = box.bottom - box.top || 1 / scale;
   const { x, y } = placing({ x: zone.position.x + area.position.x, y: zone.position.y + area.position.y, angle })(
     centre,
   );
@@ -139,13 +171,20 @@ function readArea(zone, area, scale, meaning) {
   });
 }
 
-/** @param {Plan} plan @param {string} unnamed The name for a band that has none. @returns {Drawing} */
+/**
+ * @param {Plan} plan
+ * @param {string} unnamed The name for a band that has none.
+ * @returns {Drawing}
+ */
 export function fromPlan(plan, unnamed) {
   /** @type {Band[]} */
   const bands = [];
   /** @type {Map<string, Mark>} */
   const meanings = new Map();
-  /** @param {string} category By default the cheapest. @param {string} [color] */
+  /**
+   * @param {string} category By default the cheapest.
+   * @param {string} [color]
+   */
   function meaning(category = bands.at(-1)?.name ?? "", color) {
     const known = meanings.get(category);
     if (known) return known;
@@ -167,6 +206,6 @@ export function fromPlan(plan, unnamed) {
     format: FORMAT,
     name: plan.name,
     bands,
-    items: [...blocks, ...areas].map((item, at) => ({ ...item, id: at + 1 })),
+    items: [...blocks, ...areas].map((item, index) => ({ ...item, id: index + 1 })),
   };
 }

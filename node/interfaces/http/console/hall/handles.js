@@ -11,7 +11,11 @@ export const CURVE_MAX = 330;
 
 /** @typedef {{kind: "turn" | "size" | "curve" | "corner" | "split", at: Point, drag: (to: Point) => Item}} Handle */
 
-/** @param {Rows} block @param {number} margin @returns {Handle[]} */
+/**
+ * @param {Rows} block
+ * @param {number} margin
+ * @returns {Handle[]}
+ */
 function rowHandles(block, margin) {
   const { right, bottom, top } = layoutOf(block).frame;
   /** @param {Point} to */
@@ -35,21 +39,28 @@ function rowHandles(block, margin) {
   ];
 }
 
-/** @param {Area} area @returns {Handle[]} */
+/**
+ * @param {Area} area
+ * @returns {Handle[]}
+ */
 function areaHandles(area) {
   const { width, height, corners = SQUARE } = area;
   if (area.kind === "text") return [];
   if (area.shape === "polygon") {
-    /** @param {number} at @param {number} replaced @returns {Handle["drag"]} */
+    /**
+     * @param {number} at
+     * @param {number} replaced
+     * @returns {Handle["drag"]}
+     */
     const put = (at, replaced) => (to) => ({
       ...area,
       corners: corners.toSpliced(at, replaced, { x: to.x / width, y: to.y / height }),
     });
-    return outlineOf(area).flatMap((point, at, all) => {
-      const next = all[(at + 1) % all.length];
+    return outlineOf(area).flatMap((point, index, all) => {
+      const next = all[(index + 1) % all.length];
       return [
-        { kind: "corner", at: point, drag: put(at, 1) },
-        { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: put(at + 1, 0) },
+        { kind: "corner", at: point, drag: put(index, 1) },
+        { kind: "split", at: { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 }, drag: put(index + 1, 0) },
       ];
     });
   }
@@ -72,9 +83,14 @@ function areaHandles(area) {
   }));
 }
 
-/** @param {Item} item @param {number} margin How far handles are from the item. @returns {Handle[]} In the hall's coordinates. */
+/**
+ * @param {Item} item
+ * @param {number} margin How far handles are from the item.
+ * @returns {Handle[]} In the hall's coordinates.
+ */
 export function handlesOf(item, margin) {
-  const [{ frame }, place] = [layoutOf(item), placing(item)];
+  const { frame } = layoutOf(item);
+  const place = placing(item);
   const own = item.kind === "rows" ? rowHandles(item, margin) : isBlock(item) ? [] : areaHandles(item);
   /** @type {Handle[]} */
   const handles = own.map(({ kind, at, drag }) => ({ kind, at: place(at), drag: (to) => drag(toLocal(item, to)) }));

@@ -17,10 +17,13 @@ import { TOOLS } from "./tools.js";
 /** Further items are selected on the canvas. */
 const LISTED_MAX = 60;
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 function contents(state, fields) {
-  const entries = state.drawing.items.slice(0, LISTED_MAX).map(({ kind }, at) => {
-    const item = () => state.drawing.items[at];
+  const entries = state.drawing.items.slice(0, LISTED_MAX).map(({ kind }, index) => {
+    const item = () => state.drawing.items[index];
     const places = () => {
       const { seats, standing } = totals([item()]);
       return seats + standing ? number(seats + standing) : "";
@@ -50,7 +53,10 @@ function contents(state, fields) {
   ];
 }
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 function toolForm(state, fields) {
   const { tool } = state;
   const reach = segmented(
@@ -74,7 +80,10 @@ function toolForm(state, fields) {
   ];
 }
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 function header(state, fields) {
   const { items, tool } = state;
   const isOverview = tool === "select" && !items.length;
@@ -100,7 +109,8 @@ function header(state, fields) {
 export function inspector(view) {
   const { state } = view;
   const element = h("section", { class: "hall-inspector", tabindex: -1, "aria-label": t("hall.inspector") });
-  let [fields, shown] = [new Fields(), ""];
+  let fields = new Fields();
+  let shown = "";
   function update() {
     const { tool, items, seats, drawing } = state;
     const bands = drawing.bands.map(({ id, name }) => (tool === "paint" ? id : [id, name]));
@@ -115,19 +125,22 @@ export function inspector(view) {
     // Controls stay while only values change, so that typing and dragging keep the focus.
     if (wanted === shown) return fields.refresh();
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
-    [fields, shown] = [new Fields(), wanted];
+    fields = new Fields();
+    shown = wanted;
     fill(element, header(state, fields), items.length ? itemForm(state, fields) : toolForm(state, fields)).scrollTop =
       0;
     const nameOf = (/** @type {Element} */ control) => control.ariaLabel ?? control.textContent;
-    if (focused)
+    if (focused) {
       (
         [...element.querySelectorAll("button")].find((other) => !other.disabled && nameOf(other) === nameOf(focused)) ??
         element
       ).focus({ preventScroll: true });
+    }
   }
   state.addEventListener("change", update);
-  for (const type of ["click", "input"])
+  for (const type of ["click", "input"]) {
     element.addEventListener(type, () => state.items.length && view.reveal(boxAround(state.items)));
+  }
   update();
   return element;
 }

@@ -29,7 +29,12 @@ import { LETTERINGS, NUMBERINGS, rowLabel, rowPosition } from "./numbering.js";
 import { totals } from "./review.js";
 import { append, deleteSelection } from "./tools.js";
 
-/** Binds a property of all selected items. @param {State} state @param {keyof Rows | keyof Area} name @returns {Binding<any>} */
+/**
+ * Binds a property of all selected items.
+ * @param {State} state
+ * @param {keyof Rows | keyof Area} name
+ * @returns {Binding<any>}
+ */
 const property = (state, name) => ({
   get: () => Reflect.get(state.items[0], name),
   set: (value, gesture) =>
@@ -42,7 +47,11 @@ const property = (state, name) => ({
     ),
 });
 
-/** Each keystroke starts from the same blocks, so that the 2 of 26 loses nothing. @param {State} state @returns {Binding<number>} */
+/**
+ * Each keystroke starts from the same blocks, so that the 2 of 26 loses nothing.
+ * @param {State} state
+ * @returns {Binding<number>}
+ */
 function rowLength(state) {
   let blocks = state.items;
   /** @type {unknown} */
@@ -63,12 +72,20 @@ function rowLength(state) {
   };
 }
 
-/** @param {string} prefix @param {string[]} values */
+/**
+ * @param {string} prefix
+ * @param {string[]} values
+ */
 const options = (prefix, values) =>
   values.map((value) => [value, t(value ? `hall.${prefix}.${value}` : "hall.imported")]);
 
-/** Shows the band that all have, or that they differ.
- * @param {State} state @param {Fields} fields @param {() => unknown[]} present @param {(band: number) => void} set */
+/**
+ * Shows the band that all have, or that they differ.
+ * @param {State} state
+ * @param {Fields} fields
+ * @param {() => unknown[]} present
+ * @param {(band: number) => void} set
+ */
 export function bandField(state, fields, present, set) {
   const get = () => String(present().reduce((band, other) => (band === other ? band : ""), present()[0] ?? ""));
   const field = fields.choice(t("hall.band"), { get, set: (band) => set(Number(band)) }, [
@@ -79,9 +96,15 @@ export function bandField(state, fields, present, set) {
   return field;
 }
 
-/** @param {State} state @param {Fields} fields @param {"aisles" | "crossAisles"} name @param {"seats" | "rows"} count */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ * @param {"aisles" | "crossAisles"} name
+ * @param {"seats" | "rows"} count
+ */
 function aisleField(state, fields, name, count) {
-  const [{ get, set }, max] = [property(state, name), () => property(state, count).get() - 1];
+  const { get, set } = property(state, name);
+  const max = () => property(state, count).get() - 1;
   return fields.text(
     t(`hall.${name}`),
     {
@@ -95,8 +118,9 @@ function aisleField(state, fields, name, count) {
           .split(/[\s,;、]+/)
           .filter(Boolean)
           .map(Number);
-        if (!list.every((after) => Number.isInteger(after) && after >= 1 && after <= max()))
+        if (!list.every((after) => Number.isInteger(after) && after >= 1 && after <= max())) {
           return t("hall.error.list", { max: max() });
+        }
         return set(
           [...new Set(list)].sort((a, b) => a - b),
           gesture,
@@ -107,7 +131,10 @@ function aisleField(state, fields, name, count) {
   );
 }
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 const gridFields = (state, fields) => [
   pair(
     fields.number(t("hall.rows"), property(state, "rows"), 1, ROWS_MAX),
@@ -120,7 +147,10 @@ const gridFields = (state, fields) => [
   ),
 ];
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 const spacingFields = (state, fields) =>
   group(
     t("hall.spacing"),
@@ -137,14 +167,16 @@ const spacingFields = (state, fields) =>
     h("small", {}, t("hall.grow.hint")),
   );
 
-/** @param {State} state @param {Fields} fields @param {Block} block */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ * @param {Block} block
+ */
 function numberingFields(state, fields, block) {
   const kept = block.kind === "imported" ? [""] : [];
-  const [lettering, numbering, first] = [
-    property(state, "lettering"),
-    property(state, "numbering"),
-    property(state, "firstRow"),
-  ];
+  const lettering = property(state, "lettering");
+  const numbering = property(state, "numbering");
+  const first = property(state, "firstRow");
   /** @type {Binding<string>} */
   const firstLabel = {
     get: () => rowLabel(lettering.get(), first.get()),
@@ -153,8 +185,15 @@ function numberingFields(state, fields, block) {
       return position ? first.set(position, gesture) : t("hall.error.row", { example: rowLabel(lettering.get(), 3) });
     },
   };
-  /** Imported labels have no options. @param {Binding<string>} scheme @param {HTMLElement} element */
-  const needing = (scheme, element) => (fields.watch(() => (element.hidden = !scheme.get())), element);
+  /**
+   * Imported labels have no options.
+   * @param {Binding<string>} scheme
+   * @param {HTMLElement} element
+   */
+  const needing = (scheme, element) => {
+    fields.watch(() => (element.hidden = !scheme.get()));
+    return element;
+  };
   function example() {
     const row = layoutOf(state.items[0]).rows.find(({ seats }) => seats.length);
     const numbers = row?.seats.map(({ number, aisle }) => (aisle ? `${number} |` : number)) ?? [];
@@ -183,7 +222,10 @@ function numberingFields(state, fields, block) {
   );
 }
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 function cornerField(state, fields) {
   const area = () => /** @type {Area} */ (state.items[0]);
   const field = fields.text(
@@ -198,10 +240,13 @@ function cornerField(state, fields) {
           .normalize("NFKC")
           .split(/[\s,;]+/)
           .map(Number);
-        if (values.length < 6 || values.length % 2 || !values.every((value) => Math.abs(value) <= REACH_MAX))
+        if (values.length < 6 || values.length % 2 || !values.every((value) => Math.abs(value) <= REACH_MAX)) {
           return t("hall.error.corners");
+        }
         return property(state, "corners").set(
-          values.flatMap((x, at) => (at % 2 ? [] : { x: x / area().width, y: values[at + 1] / area().height })),
+          values.flatMap((x, index) =>
+            index % 2 ? [] : { x: x / area().width, y: values[index + 1] / area().height },
+          ),
           gesture,
         );
       },
@@ -213,7 +258,11 @@ function cornerField(state, fields) {
   return field;
 }
 
-/** @param {State} state @param {Fields} fields @param {Area} area */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ * @param {Area} area
+ */
 function areaFields(state, fields, { kind, width, height }) {
   if (kind === "text") return [];
   if (kind === "picture") {
@@ -260,10 +309,17 @@ function areaFields(state, fields, { kind, width, height }) {
   ];
 }
 
-/** @param {State} state @param {Fields} fields */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ */
 function positionFields(state, fields) {
-  const [[item], stage] = [state.items, stageOf(state.drawing)];
-  /** @param {string} label @param {() => Item[]} change */
+  const [item] = state.items;
+  const stage = stageOf(state.drawing);
+  /**
+   * @param {string} label
+   * @param {() => Item[]} change
+   */
   const command = (label, change) => button(label, () => state.edit(replace(state.drawing, change())), "small");
   /** @type {Binding<number>} */
   const angle = {
@@ -305,7 +361,11 @@ function positionFields(state, fields) {
   );
 }
 
-/** @param {State} state @param {Fields} fields @returns {Child} */
+/**
+ * @param {State} state
+ * @param {Fields} fields
+ * @returns {Child}
+ */
 export function itemForm(state, fields) {
   const {
     items,

@@ -20,7 +20,11 @@ const ARROWS = {
 /** @type {Record<string, number>} */
 const PAGES = { PageUp: -1, PageDown: 1 };
 
-/** Returns the seat that a key leads to: along the row, in the next row, or in the next block. @param {State} state @param {string} key */
+/**
+ * Returns the seat that a key leads to: along the row, in the next row, or in the next block.
+ * @param {State} state
+ * @param {string} key
+ */
 function nextSeat({ drawing, cursor, tool }, key) {
   const reachable = (/** @type {import("./layout.js").Seat} */ seat) =>
     !seat.removed || tool === "erase" || seat === cursor;
@@ -39,19 +43,23 @@ function nextSeat({ drawing, cursor, tool }, key) {
   return y ? nearest(rows[at + y] ?? row, cursor) : (row[row.indexOf(cursor) + x] ?? cursor);
 }
 
-/** Returns whether the key had a meaning. @param {View} view @param {KeyboardEvent} event */
+/**
+ * Returns whether the key had a meaning.
+ * @param {View} view
+ * @param {KeyboardEvent} event
+ */
 function onSeats(view, { key, shiftKey, altKey }) {
   const {
     state,
     state: { cursor, tool },
   } = view;
   const sweeps = shiftKey && TOOLS[tool].sweeps;
-  if (key in ARROWS && altKey)
+  if (key in ARROWS && altKey) {
     state.edit(
       shift(state.drawing, state.seats, { x: ARROWS[key].x * 5, y: ARROWS[key].y * 5 }),
       `shift ${state.seats.map(({ item, row, column }) => [item, row, column])}`,
     );
-  else if (key in ARROWS || key in PAGES || key === "Home" || key === "End") {
+  } else if (key in ARROWS || key in PAGES || key === "Home" || key === "End") {
     const next = nextSeat(state, key);
     state.set({ cursor: next });
     if (next) view.reveal(boxOf([next], PITCH));
@@ -62,15 +70,21 @@ function onSeats(view, { key, shiftKey, altKey }) {
   return true;
 }
 
-/** Returns whether the key had a meaning. @param {View} view @param {KeyboardEvent} event */
+/**
+ * Returns whether the key had a meaning.
+ * @param {View} view
+ * @param {KeyboardEvent} event
+ */
 function onItems(view, { key, shiftKey }) {
   const {
     state,
     state: { drawing, items },
   } = view;
-  const [arrow, step, ids] = [ARROWS[key], shiftKey ? PITCH : 5, items.map(({ id }) => id)];
+  const arrow = ARROWS[key];
+  const step = shiftKey ? PITCH : 5;
+  const ids = items.map(({ id }) => id);
   if (arrow && !items.length) view.pan(arrow.x * -60, arrow.y * -60);
-  else if (arrow)
+  else if (arrow) {
     state.edit(
       replace(
         drawing,
@@ -78,7 +92,7 @@ function onItems(view, { key, shiftKey }) {
       ),
       `move ${ids}`,
     );
-  else if (key.toLowerCase() === "r") state.edit(replace(drawing, turned(items, shiftKey ? -15 : 15)), `turn ${ids}`);
+  } else if (key.toLowerCase() === "r") state.edit(replace(drawing, turned(items, shiftKey ? -15 : 15)), `turn ${ids}`);
   else if (key in PAGES) {
     const next = drawing.items.at(
       (items.length ? drawing.items.indexOf(items[items.length - 1]) + PAGES[key] : 0) % drawing.items.length,
@@ -115,7 +129,8 @@ export function followKeyboard(view) {
     const hasControl = event.ctrlKey || event.metaKey;
     const command = commands[hasControl ? `Control+${event.key.toLowerCase()}` : event.key];
     command?.();
-    if (command || (!hasControl && (["select", "pan"].includes(state.tool) ? onItems : onSeats)(view, event)))
+    if (command || (!hasControl && (["select", "pan"].includes(state.tool) ? onItems : onSeats)(view, event))) {
       event.preventDefault();
+    }
   });
 }

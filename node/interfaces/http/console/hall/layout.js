@@ -31,18 +31,25 @@ const UNMARKED = {};
 /** @typedef {{label: string, places: Seat[], seats: Seat[], kept?: Kept}} Row `places` includes the removed seats. */
 /** @typedef {Point & {column: number, aisle?: boolean, number?: string, kept?: Kept}} Slot */
 
-/** Returns the length of the front row, with its aisles. @param {Rows} block */
+/**
+ * Returns the length of the front row, with its aisles.
+ * @param {Rows} block
+ */
 export const frontLength = ({ seats, aisles, seatGap }) =>
   (seats + AISLE * aisles.filter((after) => after < seats).length) * seatGap;
 
-/** @param {Rows} block @returns {Slot[][]} */
+/**
+ * @param {Rows} block
+ * @returns {Slot[][]}
+ */
 function gridSlots(block) {
   const aisles = block.aisles.filter((after) => after < block.seats);
   const length = frontLength(block);
   const radius = length / (block.curve * DEGREE);
   return Array.from({ length: block.rows }, (_, row) => {
     const depth = (row + AISLE * block.crossAisles.filter((after) => after <= row).length) * block.rowGap;
-    const [first, end] = [0 - Math.trunc(row * block.growLeft), block.seats + Math.trunc(row * block.growRight)];
+    const first = 0 - Math.trunc(row * block.growLeft);
+    const end = block.seats + Math.trunc(row * block.growRight);
     const stagger = block.stagger ? (row % 2) / 2 - 0.25 : 0;
     let passed = aisles.filter((after) => after <= first).length;
     const slots = [];
@@ -73,32 +80,46 @@ export function tableTop({ shape, seats }) {
   };
 }
 
-/** Lists a table's seats clockwise. @param {Table} table @returns {Slot[]} */
+/**
+ * Lists a table's seats clockwise.
+ * @param {Table} table
+ * @returns {Slot[]}
+ */
 function tableSlots(table) {
   const { width, height } = tableTop(table);
-  const [right, down] = [width / 2 + LEGROOM, height / 2 + LEGROOM];
+  const right = width / 2 + LEGROOM;
+  const down = height / 2 + LEGROOM;
   const ends = table.shape === "ends" ? 1 : 0;
   const half = Math.ceil(table.seats / 2);
   return Array.from({ length: table.seats }, (_, column) => {
     const turn = (2 * Math.PI * column) / table.seats;
     if (table.shape === "round") return { column, x: right * Math.sin(turn), y: -right * Math.cos(turn) };
-    const [side, at] = [column < half ? 1 : -1, column % half];
+    const side = column < half ? 1 : -1;
+    const at = column % half;
     if (ends && at === half - 1) return { column, x: side * right, y: 0 };
     return { column, x: side * (at - (half - ends - 1) / 2) * PITCH, y: -side * down };
   });
 }
 
-/** @param {Block} block @returns {Slot[][]} */
+/**
+ * @param {Block} block
+ * @returns {Slot[][]}
+ */
 function slotsOf(block) {
-  if (block.kind === "imported")
+  if (block.kind === "imported") {
     return block.lines.map(({ seats }) =>
       seats.map(({ x, y, number, kept }, column) => ({ column, x, y, number, kept })),
     );
+  }
   return block.kind === "rows" ? gridSlots(block) : [tableSlots(block)];
 }
 
-/** Returns the first column right of the centre, where odd and even numbers meet: at the central aisle, if there is one.
- * @param {Block} block @param {number} row @param {Slot[]} slots */
+/**
+ * Returns the first column right of the centre, where odd and even numbers meet: at the central aisle, if there is one.
+ * @param {Block} block
+ * @param {number} row
+ * @param {Slot[]} slots
+ */
 function centreColumn(block, row, slots) {
   const count = block.kind === "rows" ? block.seats : slots.length;
   const marked = () => slots.filter(({ column }) => block.marks[row]?.[column]?.aisle).map(({ column }) => column + 1);
@@ -108,16 +129,26 @@ function centreColumn(block, row, slots) {
   return block.numbering.endsWith("reversed") ? Math.floor(count / 2) : Math.ceil(count / 2);
 }
 
-/** @param {Rows | Imported} block @param {number} row @param {number} count */
+/**
+ * @param {Rows | Imported} block
+ * @param {number} row
+ * @param {number} count
+ */
 function labelOf(block, row, count) {
   if (block.rowNames[row]) return block.rowNames[row];
   if (block.kind === "imported" && !block.lettering) return block.lines[row].label;
   return rowLabel(block.lettering, block.firstRow + (block.fromBack ? count - 1 - row : row));
 }
 
-/** @param {Block} block @param {number} row @param {Slot[]} slots @returns {Seat[]} */
+/**
+ * @param {Block} block
+ * @param {number} row
+ * @param {Slot[]} slots
+ * @returns {Seat[]}
+ */
 function placesOf(block, row, slots) {
-  const [marks, place] = [block.marks[row] ?? {}, placing(block)];
+  const marks = block.marks[row] ?? {};
+  const place = placing(block);
   const places = slots.map((slot) => {
     const mark = marks[slot.column] ?? UNMARKED;
     const { x, y } = place({ x: slot.x + (mark.dx ?? 0), y: slot.y + (mark.dy ?? 0) });
@@ -146,15 +177,18 @@ function placesOf(block, row, slots) {
       block.firstSeat,
       counted.filter(({ column }) => column < centre).length,
     );
-    counted.forEach((seat, at) => (seat.number = String(numbers[at])));
+    counted.forEach((seat, index) => (seat.number = String(numbers[index])));
   }
   const last = places.findLastIndex(({ removed }) => !removed);
   const reach = ADJACENT * (block.kind === "rows" ? block.seatGap : PITCH);
-  places.forEach((seat, at) => {
+  places.forEach((seat, index) => {
     const mark = marks[seat.column] ?? UNMARKED;
-    const next = places[at + 1];
+    const next = places[index + 1];
     seat.number = mark.number || seat.number;
-    if (at >= last || block.kind === "table") return void (seat.aisle = false);
+    if (index >= last || block.kind === "table") {
+      seat.aisle = false;
+      return;
+    }
     const nextMark = marks[next.column] ?? UNMARKED;
     const isShifted = (mark.dx ?? 0) !== (nextMark.dx ?? 0) || (mark.dy ?? 0) !== (nextMark.dy ?? 0);
     seat.aisle = mark.aisle ?? (next.removed || (isShifted ? distance(seat, next) > reach : seat.aisle));
@@ -201,13 +235,20 @@ export const boxAround = (items, margin = 0) =>
     margin,
   );
 
-/** @param {Item[]} items @param {SeatRef} seat */
+/**
+ * @param {Item[]} items
+ * @param {SeatRef} seat
+ */
 export function rowOf(items, seat) {
   const item = items.find(({ id }) => id === seat.item);
   return item && layoutOf(item).rows[seat.row];
 }
 
-/** Finds seats again after a change. Those that no longer exist are left out. @param {Item[]} items @param {SeatRef[]} seats */
+/**
+ * Finds seats again after a change. Those that no longer exist are left out.
+ * @param {Item[]} items
+ * @param {SeatRef[]} seats
+ */
 export function resolve(items, seats) {
   const rows = new Map(items.map((item) => [item.id, layoutOf(item).rows]));
   return seats
@@ -218,25 +259,45 @@ export function resolve(items, seats) {
     .filter((seat) => seat !== undefined);
 }
 
-/** Returns the seats in a box, including removed ones. @param {Item[]} items @param {import("./geometry.js").Box} box */
+/**
+ * Returns the seats in a box, including removed ones.
+ * @param {Item[]} items
+ * @param {import("./geometry.js").Box} box
+ */
 export const seatsIn = (items, box) =>
   items
     .map(layoutOf)
     .filter((layout) => overlap(layout.box, box))
     .flatMap(({ places }) => places.filter((seat) => contains(box, seat)));
 
-/** @param {Item[]} items @param {Point} from @param {Point} to @param {number} reach */
+/**
+ * @param {Item[]} items
+ * @param {Point} from
+ * @param {Point} to
+ * @param {number} reach
+ */
 export const seatsAlong = (items, from, to, reach) =>
   seatsIn(items, boxOf([from, to], reach)).filter((seat) => distanceToLine(seat, from, to) <= reach);
 
-/** @param {Seat[]} seats @param {Point} point @returns {Seat | undefined} */
+/**
+ * @param {Seat[]} seats
+ * @param {Point} point
+ * @returns {Seat | undefined}
+ */
 export const nearest = (seats, point) =>
   seats.reduce((best, seat) => (distance(seat, point) < distance(best, point) ? seat : best), seats[0]);
 
-/** @param {Item[]} items @param {Point} point */
+/**
+ * @param {Item[]} items
+ * @param {Point} point
+ */
 export const seatAt = (items, point, reach = SEAT_SIZE) => nearest(seatsAlong(items, point, point, reach), point);
 
-/** Returns the item under a point: seats first, then the smallest area. @param {Item[]} items @param {Point} point */
+/**
+ * Returns the item under a point: seats first, then the smallest area.
+ * @param {Item[]} items
+ * @param {Point} point
+ */
 export function itemAt(items, point) {
   const seat = seatAt(items.toReversed(), point);
   if (seat) return items.find(({ id }) => id === seat.item);

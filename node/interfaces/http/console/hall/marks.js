@@ -8,11 +8,18 @@ import { distance, rounded, toLocal } from "./geometry.js";
 import { layoutOf, rowOf } from "./layout.js";
 import { unusedName } from "./numbering.js";
 
-/** @param {Drawing} drawing @param {SeatRef} seat */
+/**
+ * @param {Drawing} drawing
+ * @param {SeatRef} seat
+ */
 export const blockOf = ({ items }, seat) => /** @type {Block} */ (items.find(({ id }) => id === seat.item));
 
-/** Changes seats. It copies each affected block and row once.
- * @param {Drawing} drawing @param {SeatRef[]} seats @param {Mark | ((old: Mark, block: Block) => Mark)} change */
+/**
+ * Changes seats. It copies each affected block and row once.
+ * @param {Drawing} drawing
+ * @param {SeatRef[]} seats
+ * @param {Mark | ((old: Mark, block: Block) => Mark)} change
+ */
 export function mark(drawing, seats, change) {
   /** @type {Map<number, {block: Block, rows: Block["marks"]}>} */
   const edits = new Map();
@@ -30,7 +37,11 @@ export function mark(drawing, seats, change) {
   );
 }
 
-/** @param {Drawing} drawing @param {Seat[]} seats @param {number} band */
+/**
+ * @param {Drawing} drawing
+ * @param {Seat[]} seats
+ * @param {number} band
+ */
 export const paint = (drawing, seats, band) =>
   mark(
     drawing,
@@ -38,7 +49,12 @@ export const paint = (drawing, seats, band) =>
     { band },
   );
 
-/** Puts whole items into one band. @param {Drawing} drawing @param {import("./drawing.js").Item[]} items @param {number} band */
+/**
+ * Puts whole items into one band.
+ * @param {Drawing} drawing
+ * @param {import("./drawing.js").Item[]} items
+ * @param {number} band
+ */
 export function paintItems(drawing, items, band) {
   const painted = items.filter((item) => item.band !== undefined).map((item) => ({ ...item, band }));
   return mark(
@@ -48,7 +64,12 @@ export function paintItems(drawing, items, band) {
   );
 }
 
-/** Moves a band's seats to the next cheaper band, or else to the next dearer one. @param {Drawing} drawing @param {number} id @returns {Drawing} */
+/**
+ * Moves a band's seats to the next cheaper band, or else to the next dearer one.
+ * @param {Drawing} drawing
+ * @param {number} id
+ * @returns {Drawing}
+ */
 export function removeBand(drawing, id) {
   const at = drawing.bands.findIndex((band) => band.id === id);
   const band = (drawing.bands[at + 1] ?? drawing.bands[at - 1]).id;
@@ -64,7 +85,11 @@ export function removeBand(drawing, id) {
   return { ...drawing, items, bands: drawing.bands.toSpliced(at, 1) };
 }
 
-/** Returns the seats beside a seat, without an aisle between. @param {Drawing} drawing @param {Seat} seat */
+/**
+ * Returns the seats beside a seat, without an aisle between.
+ * @param {Drawing} drawing
+ * @param {Seat} seat
+ */
 function neighbours(drawing, seat) {
   const seats = rowOf(drawing.items, seat)?.seats ?? [];
   const at = seats.findIndex(({ column }) => column === seat.column);
@@ -73,8 +98,11 @@ function neighbours(drawing, seat) {
   );
 }
 
-/** Makes a seat a wheelchair place with a companion seat of the same band beside it, or makes both ordinary again.
- * @param {Drawing} drawing @param {Seat} seat */
+/**
+ * Makes a seat a wheelchair place with a companion seat of the same band beside it, or makes both ordinary again.
+ * @param {Drawing} drawing
+ * @param {Seat} seat
+ */
 export function toggleWheelchair(drawing, seat, withCompanion = true) {
   const beside = neighbours(drawing, seat);
   if (seat.type === "wheelchair") {
@@ -96,9 +124,14 @@ export function toggleWheelchair(drawing, seat, withCompanion = true) {
   });
 }
 
-/** Opens or closes the aisle after a seat: through all rows of a drawn block, or else in its row. @param {Drawing} drawing @param {Seat} seat */
+/**
+ * Opens or closes the aisle after a seat: through all rows of a drawn block, or else in its row.
+ * @param {Drawing} drawing
+ * @param {Seat} seat
+ */
 export function toggleAisle(drawing, seat) {
-  const [block, after] = [blockOf(drawing, seat), seat.column + 1];
+  const block = blockOf(drawing, seat);
+  const after = seat.column + 1;
   if (block.kind === "table" || rowOf(drawing.items, seat)?.seats.at(-1)?.column === seat.column) return drawing;
   if (block.kind !== "rows" || after < 1 || after >= block.seats) return mark(drawing, [seat], { aisle: !seat.aisle });
   const aisles = block.aisles.includes(after)
@@ -107,14 +140,22 @@ export function toggleAisle(drawing, seat) {
   return replace(drawing, [{ ...block, aisles }]);
 }
 
-/** @param {Drawing} drawing @param {SeatRef[]} seats @param {Point} by In the hall's coordinates. */
+/**
+ * @param {Drawing} drawing
+ * @param {SeatRef[]} seats
+ * @param {Point} by In the hall's coordinates.
+ */
 export const shift = (drawing, seats, by) =>
   mark(drawing, seats, ({ dx = 0, dy = 0 }, { angle }) => {
     const { x, y } = toLocal({ x: 0, y: 0, angle }, by);
     return { dx: rounded(dx + x), dy: rounded(dy + y) };
   });
 
-/** Adds a seat to an imported row, at the end that is nearer to `seat`. @param {Drawing} drawing @param {SeatRef} seat */
+/**
+ * Adds a seat to an imported row, at the end that is nearer to `seat`.
+ * @param {Drawing} drawing
+ * @param {SeatRef} seat
+ */
 export function extendRow(drawing, seat) {
   const block = blockOf(drawing, seat);
   if (block.kind !== "imported") return drawing;
@@ -146,17 +187,25 @@ export function extendRow(drawing, seat) {
   return replace(drawing, [{ ...block, lines, marks: { ...block.marks, [seat.row]: marks } }]);
 }
 
-/** Returns some rows of a block, with the labels that they have now. @param {Imported} block @param {number[]} rows @returns {Imported} */
+/**
+ * Returns some rows of a block, with the labels that they have now.
+ * @param {Imported} block
+ * @param {number[]} rows
+ * @returns {Imported}
+ */
 const partOf = (block, rows) => ({
   ...block,
   lettering: "",
   rowNames: {},
   lines: rows.map((row) => ({ ...block.lines[row], label: layoutOf(block).rows[row].label })),
-  marks: Object.fromEntries(rows.map((row, at) => [at, block.marks[row] ?? {}])),
+  marks: Object.fromEntries(rows.map((row, index) => [index, block.marks[row] ?? {}])),
 });
 
-/** Moves the imported rows that have any of the seats to a new section. Many plans have all their blocks in one.
- * @param {Drawing} drawing @param {SeatRef[]} seats */
+/**
+ * Moves the imported rows that have any of the seats to a new section. Many plans have all their blocks in one.
+ * @param {Drawing} drawing
+ * @param {SeatRef[]} seats
+ */
 export function splitRows(drawing, seats) {
   return drawing.items
     .filter((item) => item.kind === "imported")
@@ -173,14 +222,20 @@ export function splitRows(drawing, seats) {
     }, drawing);
 }
 
-/** Changes the length of a block's rows. With symmetrical aisles, it does so in the middle, so that the aisles stay
- * symmetrical and wheelchair places stay at the ends. @param {Rows} block @param {number} seats @returns {Rows} */
+/**
+ * Changes the length of a block's rows. With symmetrical aisles, it does so in the middle, so that the aisles stay
+ * symmetrical and wheelchair places stay at the ends.
+ * @param {Rows} block
+ * @param {number} seats
+ * @returns {Rows}
+ */
 export function withRowLength(block, seats) {
   const isSymmetrical =
     block.aisles.length > 0 &&
     block.aisles.every((after) => block.aisles.some((other) => Math.abs(after + other - block.seats) <= 1));
   if (!isSymmetrical) return { ...block, seats };
-  const [added, middle] = [seats - block.seats, Math.min(seats, block.seats) >> 1];
+  const added = seats - block.seats;
+  const middle = Math.min(seats, block.seats) >> 1;
   const moved = (/** @type {number} */ column) =>
     column < middle ? [column] : column + added < middle ? [] : [column + added];
   const aisles = block.aisles
@@ -189,7 +244,7 @@ export function withRowLength(block, seats) {
   const marks = Object.entries(block.marks).map(([row, line]) => {
     const kept = Object.entries(line).flatMap(([column, old]) => moved(Number(column)).map((to) => [to, old]));
     const band = line[middle]?.band;
-    const painted = Array.from({ length: band === undefined ? 0 : added }, (_, at) => [middle + at, { band }]);
+    const painted = Array.from({ length: band === undefined ? 0 : added }, (_, index) => [middle + index, { band }]);
     return [row, Object.fromEntries([...kept, ...painted])];
   });
   return { ...block, seats, aisles: [...new Set(aisles)], marks: Object.fromEntries(marks) };

@@ -14,24 +14,44 @@ const GRID = 5;
 /** In CSS pixels: how far a click may slip, and from how far an item snaps into line with another. */
 const [SLIP, SNAP] = [4, 6];
 
-/** @typedef {{move?: (to: Point, event: PointerEvent) => void, drop?: () => void, click?: () => void, edits?: unknown}} Gesture
- * `edits` identifies its step in the history. */
+/**
+ * @typedef {{move?: (to: Point, event: PointerEvent) => void, drop?: () => void, click?: () => void, edits?:
+ *   unknown}} Gesture `edits` identifies its step in the history.
+ */
 
-/** @param {View} view @param {Point} point @param {number} pixels */
+/**
+ * @param {View} view
+ * @param {Point} point
+ * @param {number} pixels
+ */
 const handleAt = (view, point, pixels) => view.handles.find(({ at }) => distance(at, point) * view.scale < pixels);
 
-/** @param {View} view @param {Point} from @returns {Gesture} */
+/**
+ * @param {View} view
+ * @param {Point} from
+ * @returns {Gesture}
+ */
 const panning = (view, from) => ({
   move: (to) => view.pan((to.x - from.x) * view.scale, (to.y - from.y) * view.scale),
 });
 
-/** @param {View} view @param {Point} from @param {(box: Box) => void} take @returns {Gesture} */
+/**
+ * @param {View} view
+ * @param {Point} from
+ * @param {(box: Box) => void} take
+ * @returns {Gesture}
+ */
 const boxing = (view, from, take) => ({
   move: (to) => (view.marquee = boxOf([from, to])),
   drop: () => view.marquee && take(view.marquee),
 });
 
-/** @param {View} view @param {Point} from @param {Point} held The item that snaps. @returns {Gesture} */
+/**
+ * @param {View} view
+ * @param {Point} from
+ * @param {Point} held The item that snaps.
+ * @returns {Gesture}
+ */
 function moving(view, from, held) {
   const {
     state,
@@ -58,7 +78,12 @@ function moving(view, from, held) {
   return { move, edits: move };
 }
 
-/** @param {View} view @param {Point} from @param {PointerEvent} event @returns {Gesture} */
+/**
+ * @param {View} view
+ * @param {Point} from
+ * @param {PointerEvent} event
+ * @returns {Gesture}
+ */
 function onItems(view, from, event) {
   const {
     state,
@@ -77,18 +102,23 @@ function onItems(view, from, event) {
       state.select(loose.filter((one) => kept.includes(one) || contains(box, centreOf(layoutOf(one).box))));
     return { ...(isTouch ? panning(view, from) : boxing(view, from, take)), click: () => state.select(kept) };
   }
-  if (items.includes(item))
+  if (items.includes(item)) {
     return {
       ...moving(view, from, item),
       click: () => state.select(kept.length ? kept.filter((one) => one !== item) : [top ?? item]),
     };
+  }
   // A finger moves only what is already selected, so that looking around changes nothing.
   if (isTouch) return { ...panning(view, from), click: () => state.select([item]) };
   state.select([...kept, item]);
   return moving(view, from, item);
 }
 
-/** Returns the seat before the gap that is nearest to a point. @param {View} view @param {Point} point */
+/**
+ * Returns the seat before the gap that is nearest to a point.
+ * @param {View} view
+ * @param {Point} point
+ */
 function seatBeforeGap(
   {
     state: {
@@ -104,7 +134,12 @@ function seatBeforeGap(
   return before && distance(before, point) < distance(before, seat) ? before : seat;
 }
 
-/** @param {View} view @param {Point} from @param {PointerEvent} event @returns {Gesture} */
+/**
+ * @param {View} view
+ * @param {Point} from
+ * @param {PointerEvent} event
+ * @returns {Gesture}
+ */
 function onSeats(view, from, event) {
   const {
     state,
@@ -121,8 +156,9 @@ function onSeats(view, from, event) {
   function click() {
     const area = tool === "paint" && itemAt(drawing.items, from);
     if (seat) apply([seat]);
-    else if (area)
+    else if (area) {
       state.edit(paintItems(drawing, area.kind === "standing" || area.kind === "table" ? [area] : [], state.band));
+    }
   }
   if (!TOOLS[tool].sweeps) return { ...panning(view, from), click };
   if (state.reach === "box") return { ...boxing(view, from, (box) => apply(seatsIn(drawing.items, box))), click };
@@ -135,7 +171,10 @@ function onSeats(view, from, event) {
   return { move, click, edits: apply };
 }
 
-/** @param {View} view @param {(seat: import("./layout.js").Seat | undefined) => void} hover */
+/**
+ * @param {View} view
+ * @param {(seat: import("./layout.js").Seat | undefined) => void} hover
+ */
 export function followPointer(view, hover) {
   const { canvas, state } = view;
   /** @type {Map<number, Point>} */
@@ -149,7 +188,9 @@ export function followPointer(view, hover) {
   function finish(isCancelled) {
     if (!isCancelled) gesture[isDrag ? "drop" : "click"]?.();
     else if (gesture.edits) state.cancel(gesture.edits);
-    [gesture, view.marquee, view.guides] = [{}, undefined, {}];
+    gesture = {};
+    view.marquee = undefined;
+    view.guides = {};
     view.repaint();
   }
 
@@ -160,10 +201,12 @@ export function followPointer(view, hover) {
     if (pointers.size > 1) return finish(true);
     const begin = event.button || state.tool === "pan" ? panning : state.tool === "select" ? onItems : onSeats;
     state.cursor = undefined;
-    [gesture, isDrag] = [begin(view, view.toHall(pixelOf(event)), event), false];
+    gesture = begin(view, view.toHall(pixelOf(event)), event);
+    isDrag = false;
   };
   canvas.onpointermove = (event) => {
-    const [before, pixel] = [pointers.get(event.pointerId), pixelOf(event)];
+    const before = pointers.get(event.pointerId);
+    const pixel = pixelOf(event);
     const point = view.toHall(pixel);
     if (!before) {
       canvas.style.cursor = handleAt(view, point, 11) ? "grab" : "";

@@ -38,7 +38,10 @@ export const totals = cached((/** @type {Item[]} */ items) => {
   return sum;
 });
 
-/** Returns the seats that cover an earlier one. @param {Item[]} items */
+/**
+ * Returns the seats that cover an earlier one.
+ * @param {Item[]} items
+ */
 function overlapping(items) {
   /** @type {Map<number, Seat[]>} The other seats, by the cell of a grid. Distant cells may share a key. */
   const cells = new Map();
@@ -49,8 +52,9 @@ function overlapping(items) {
       const isNear = (/** @type {Seat} */ other) => distance(seat, other) < CLEARANCE;
       let covers = false;
       for (let x = (seat.x - CLEARANCE) & ~63; x <= seat.x + CLEARANCE + 1; x += 64) {
-        for (let y = (seat.y - CLEARANCE) & ~63; y <= seat.y + CLEARANCE + 1; y += 64)
+        for (let y = (seat.y - CLEARANCE) & ~63; y <= seat.y + CLEARANCE + 1; y += 64) {
           covers ||= cells.get(key(x, y))?.some(isNear) ?? false;
+        }
       }
       if (covers) found.push(seat);
       else if (!cells.get(key(seat.x, seat.y))?.push(seat)) cells.set(key(seat.x, seat.y), [seat]);
@@ -59,7 +63,10 @@ function overlapping(items) {
   return found;
 }
 
-/** Returns the seats whose row and number an earlier seat of the section has. @param {import("./to-plan.js").SoldRow[]} rows */
+/**
+ * Returns the seats whose row and number an earlier seat of the section has.
+ * @param {import("./to-plan.js").SoldRow[]} rows
+ */
 function duplicates(rows) {
   /** @type {Map<string, Set<string>>} */
   const byRow = new Map();
@@ -70,20 +77,26 @@ function duplicates(rows) {
   });
 }
 
-/** Returns the companion seats that cannot be sold together with a wheelchair place. @param {Seat[]} row */
+/**
+ * Returns the companion seats that cannot be sold together with a wheelchair place.
+ * @param {Seat[]} row
+ */
 function loneCompanions(row) {
   /** @type {Seat[][]} */
   const groups = [];
-  row.forEach((seat, at) => {
+  row.forEach((seat, index) => {
     if (!seat.type) return;
-    const before = row[at - 1];
+    const before = row[index - 1];
     if (before?.type && !before.aisle && before.band === seat.band) groups[groups.length - 1].push(seat);
     else groups.push([seat]);
   });
   return groups.filter((group) => group.every(({ type }) => type === "companion")).flat();
 }
 
-/** @param {Drawing} drawing @returns {Finding[]} */
+/**
+ * @param {Drawing} drawing
+ * @returns {Finding[]}
+ */
 export function review(drawing) {
   const blocks = sectionsOf(drawing);
   const sections = blocks.map(rowsOf);

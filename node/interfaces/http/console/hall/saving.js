@@ -15,7 +15,11 @@ const DRAFT_DELAY_MS = 800;
 /** @param {string} id */
 export const hallPath = (id) => /** @type {const} */ (`/v1/halls/${encodeURIComponent(id)}`);
 
-/** @param {string} id @param {AbortSignal} signal @returns {Promise<Draft>} */
+/**
+ * @param {string} id
+ * @param {AbortSignal} signal
+ * @returns {Promise<Draft>}
+ */
 export async function loadHall(id, signal) {
   const { name, version, organiser, document } = await get(hallPath(id), signal);
   const stored = /** @type {Drawing | null} */ (document);
@@ -26,7 +30,10 @@ export async function loadHall(id, signal) {
   return { id, version, organiser, drawing: { ...drawing, name } };
 }
 
-/** @param {Draft} hall @returns {Promise<{version: number}>} */
+/**
+ * @param {Draft} hall
+ * @returns {Promise<{version: number}>}
+ */
 export const storeHall = ({ id, version, organiser, drawing }) =>
   send("PUT", hallPath(id), {
     name: drawing.name,
@@ -39,8 +46,12 @@ export const storeHall = ({ id, version, organiser, drawing }) =>
 export class Saving {
   #timer = 0;
 
-  /** @param {Page} page @param {import("./state.js").State} state @param {Draft} hall
-   * @param {Drawing} [base] What needs no draft: the saved hall, or an untouched template. */
+  /**
+   * @param {Page} page
+   * @param {import("./state.js").State} state
+   * @param {Draft} hall
+   * @param {Drawing} [base] What needs no draft: the saved hall, or an untouched template.
+   */
   constructor(page, state, hall, base) {
     this.page = page;
     this.state = state;
@@ -84,7 +95,9 @@ export class Saving {
     const { version } = await storeHall(hall);
     this.drafts.discard(this.hall.id);
     if (!this.page.signal.aborted) history.replaceState(null, "", location.hash.replace(this.hall.id, hall.id));
-    [this.hall, this.base, this.kept] = [{ ...hall, version }, hall.drawing, hall.drawing];
+    this.hall = { ...hall, version };
+    this.base = hall.drawing;
+    this.kept = hall.drawing;
     // Edits made during the request become the new draft.
     this.keep();
     this.state.set({});
@@ -97,7 +110,10 @@ export class Saving {
     await this.save({ version: current.version });
   }
 
-  /** @param {string} name @param {string} id */
+  /**
+   * @param {string} name
+   * @param {string} id
+   */
   async saveCopy(name, id) {
     this.state.edit({ ...this.state.drawing, name });
     await this.save({ id, version: 0 });

@@ -10,7 +10,10 @@ import { boxAround, layoutOf } from "./layout.js";
 import { Stamps, packed, ring } from "./stamps.js";
 import { sectionsOf } from "./to-plan.js";
 
-/** Signs that are 24 units wide. @type {Record<string, Path2D>} */
+/**
+ * Signs that are 24 units wide.
+ * @type {Record<string, Path2D>}
+ */
 const SIGNS = {
   wheelchair: new Path2D("M-1.5-7.5v.5M-1.5-4v5h5l2.5 5M-1.5-2h4M-4.5-1a4.3 4.3 0 1 0 6.5 5.5"),
   companion: new Path2D("M2.5-4a2.5 2.5 0 1 1-5 0 2.5 2.5 0 1 1 5 0M-5 6q1-4 5-4t5 4"),
@@ -70,8 +73,9 @@ export class Scene {
     if (view.isThumbnail) return;
     this.#seatLabels(seats);
     if (SEAT_SIZE * view.scale >= ROW_LABELS_FROM) items.filter(isBlock).forEach((block) => this.#rowLabels(block));
-    for (const item of view.state.items)
+    for (const item of view.state.items) {
       this.#polygon(cornersOf(layoutOf(item).frame).map(placing(item)), this.#theme.accent, 0);
+    }
     this.#sectionNames();
     this.#selection();
   }
@@ -82,7 +86,11 @@ export class Scene {
     return { x: (x - centre.x) * scale + width / 2, y: (y - centre.y) * scale + height / 2 };
   }
 
-  /** @param {Point[]} outline @param {string} colour @param {number} fill Its opacity. */
+  /**
+   * @param {Point[]} outline
+   * @param {string} colour
+   * @param {number} fill Its opacity.
+   */
   #polygon(outline, colour, fill) {
     const { pen } = this;
     pen.beginPath();
@@ -94,20 +102,35 @@ export class Scene {
     pen.stroke();
   }
 
-  /** Sizes are whole pixels, so that zooming reuses the glyphs. @param {number} size */
+  /**
+   * Sizes are whole pixels, so that zooming reuses the glyphs.
+   * @param {number} size
+   */
   #font(size) {
-    if (Math.round(size) !== this.#fontSize)
+    if (Math.round(size) !== this.#fontSize) {
       this.pen.font = `600 ${(this.#fontSize = Math.round(size))}px system-ui, sans-serif`;
+    }
   }
 
-  /** @param {string} text @param {Point} pixel @param {number} size @param {string} colour @param {number} [widthMax] */
+  /**
+   * @param {string} text
+   * @param {Point} pixel
+   * @param {number} size
+   * @param {string} colour
+   * @param {number} [widthMax]
+   */
   #write(text, { x, y }, size, colour, widthMax) {
     this.#font(size);
     this.pen.fillStyle = colour;
     this.pen.fillText(text, x, y + size * 0.06, widthMax);
   }
 
-  /** @param {string} name @param {Point} pixel @param {number} size @param {string} colour */
+  /**
+   * @param {string} name
+   * @param {Point} pixel
+   * @param {number} size
+   * @param {string} colour
+   */
   #sign(name, { x, y }, size, colour) {
     const { pen } = this;
     pen.save();
@@ -129,9 +152,12 @@ export class Scene {
 
   /** @param {Area} picture */
   #background(picture) {
-    const [{ pen, view }, { image }, { x, y }] = [this, this.#picture, this.#pixel(picture)];
-    if (picture.url !== this.#picture.url && picture.url?.startsWith("data:image/"))
+    const { pen, view } = this;
+    const { image } = this.#picture;
+    const { x, y } = this.#pixel(picture);
+    if (picture.url !== this.#picture.url && picture.url?.startsWith("data:image/")) {
       image.src = this.#picture.url = picture.url;
+    }
     if (!image.complete || !image.naturalWidth) return;
     pen.save();
     pen.transform(view.scale, 0, 0, view.scale, x, y);
@@ -141,17 +167,22 @@ export class Scene {
     pen.restore();
   }
 
-  /** Paints an area or a table top. @param {Item} item */
+  /**
+   * Paints an area or a table top.
+   * @param {Item} item
+   */
   #figure(item) {
-    const [{ scale, state, isThumbnail }, { outline, box }] = [this.view, layoutOf(item)];
+    const { scale, state, isThumbnail } = this.view;
+    const { outline, box } = layoutOf(item);
     if (item.kind === "rows" || item.kind === "imported" || item.kind === "picture") return;
     if (item.kind === "table" && (box.right - box.left) * scale < 20) return;
     const colour =
       item.kind === "standing"
         ? state.drawing.bands.find(({ id }) => id === item.band)?.color
         : item.kind !== "table" && item.color;
-    if (item.kind !== "text")
+    if (item.kind !== "text") {
       this.#polygon(outline, colour || this.#theme.edge, item.kind === "shape" && !colour ? 0 : 0.25);
+    }
     const size = clamp(
       scale * (item.kind === "table" ? 15 : 22),
       item.kind === "stage" || item.kind === "standing" ? 11 : 0,
@@ -162,20 +193,31 @@ export class Scene {
     if (size >= 6 && !isThumbnail) this.#write(text, this.#pixel(at), size, this.#theme.text);
   }
 
-  /** Returns the seats in view. @param {Item[]} items */
+  /**
+   * Returns the seats in view.
+   * @param {Item[]} items
+   */
   #seats(items) {
-    const [{ pen, view }, { state }, stamps, ratio] = [this, this.view, this.#stamps, this.#ratio];
-    const [scale, origin, seen] = [view.scale * ratio, this.#pixel({ x: 0, y: 0 }), view.visible(PITCH)];
+    const { pen, view } = this;
+    const { state } = this.view;
+    const stamps = this.#stamps;
+    const ratio = this.#ratio;
+    const scale = view.scale * ratio;
+    const origin = this.#pixel({ x: 0, y: 0 });
+    const seen = view.visible(PITCH);
     const radius = Math.max(0.6, (SEAT_SIZE / 2) * scale);
-    const [disc, hollow, ghost, halo] = [
-      ring(radius),
-      ring(radius, radius * 0.68),
-      ring(radius * 0.7, radius * 0.7 - ratio),
-      ring(radius * 1.25, radius * 0.9),
-    ];
+    const disc = ring(radius);
+    const hollow = ring(radius, radius * 0.68);
+    const ghost = ring(radius * 0.7, radius * 0.7 - ratio);
+    const halo = ring(radius * 1.25, radius * 0.9);
     const colours = new Map(state.drawing.bands.map(({ id, color }) => [id, packed(color)]));
-    const [grey, ink] = [packed(this.#theme.edge), packed(this.#theme.text)];
-    /** @param {typeof disc} shape @param {Seat} seat @param {number} colour */
+    const grey = packed(this.#theme.edge);
+    const ink = packed(this.#theme.text);
+    /**
+     * @param {typeof disc} shape
+     * @param {Seat} seat
+     * @param {number} colour
+     */
     const stamp = (shape, seat, colour) =>
       stamps.stamp(shape, seat.x * scale + origin.x * ratio, seat.y * scale + origin.y * ratio, colour);
     const shown = [];
@@ -199,7 +241,8 @@ export class Scene {
 
   /** @param {Seat[]} seats */
   #seatLabels(seats) {
-    const [{ scale, state }, { text, accent }] = [this.view, this.#theme];
+    const { scale, state } = this.view;
+    const { text, accent } = this.#theme;
     const size = SEAT_SIZE * scale;
     if (size < 5) return;
     const inks = new Map(state.drawing.bands.map(({ id, color }) => [id, inkOn(color)]));
@@ -209,13 +252,14 @@ export class Scene {
       const sign = seat.type || (seat.blocked && "blocked");
       const ink = seat.restricted || seat.blocked ? text : (inks.get(seat.band) ?? text);
       if (sign && signs++ < LABELS_MAX) this.#sign(sign, this.#pixel(seat), size, ink);
-      else if (hasNumbers)
+      else if (hasNumbers) {
         this.#write(seat.number, this.#pixel(seat), size * (seat.number.length > 2 ? 0.4 : 0.5), ink);
+      }
     }
     if (state.tool !== "aisle") return;
     for (const { seats: row } of state.drawing.items.flatMap((item) => layoutOf(item).rows)) {
-      row.forEach((seat, at) => {
-        const next = seat.aisle && row[at + 1];
+      row.forEach((seat, index) => {
+        const next = seat.aisle && row[index + 1];
         if (!next) return;
         const place = placing({
           x: (seat.x + next.x) / 2,
@@ -230,7 +274,8 @@ export class Scene {
   /** @param {Block} block */
   #rowLabels(block) {
     if (block.kind === "table") return;
-    const [{ scale }, seen] = [this.view, this.view.visible()];
+    const { scale } = this.view;
+    const seen = this.view.visible();
     for (const { label, seats } of layoutOf(block).rows) {
       for (const [end, inner] of [
         [seats[0], seats[1]],
@@ -251,7 +296,8 @@ export class Scene {
     const size = SEAT_SIZE * view.scale < 4 ? 10 : 12;
     this.#font(size);
     for (const blocks of sectionsOf(view.state.drawing)) {
-      const [[block], box] = [blocks, boxAround(blocks)];
+      const [block] = blocks;
+      const box = boxAround(blocks);
       if (!overlap(box, view.visible())) continue;
       const half = pen.measureText(block.section).width / 2 + 5;
       const gap = PITCH / 2 + (12 + (half - 9) * Math.abs(Math.sin(block.angle * DEGREE))) / view.scale;
@@ -269,7 +315,11 @@ export class Scene {
     }
   }
 
-  /** @param {Point} pixel @param {number} radius @param {string} fill */
+  /**
+   * @param {Point} pixel
+   * @param {number} radius
+   * @param {string} fill
+   */
   #knob({ x, y }, radius, fill) {
     const { pen } = this;
     Object.assign(pen, { fillStyle: fill, strokeStyle: this.#theme.accent, lineWidth: 2 });
@@ -280,19 +330,17 @@ export class Scene {
   }
 
   #selection() {
-    const [
-      {
-        state,
-        marquee,
-        guides: { x, y },
-        handles,
-        scale,
-      },
-      { accent, panel },
-      seen,
-    ] = [this.view, this.#theme, this.view.visible()];
+    const {
+      state,
+      marquee,
+      guides: { x, y },
+      handles,
+      scale,
+    } = this.view;
+    const { accent, panel } = this.#theme;
+    const seen = this.view.visible();
     if (marquee) this.#polygon(cornersOf(marquee), accent, 0.1);
-    if (x !== undefined)
+    if (x !== undefined) {
       this.#polygon(
         [
           { x, y: seen.top },
@@ -301,7 +349,8 @@ export class Scene {
         accent,
         0,
       );
-    if (y !== undefined)
+    }
+    if (y !== undefined) {
       this.#polygon(
         [
           { x: seen.left, y },
@@ -310,11 +359,13 @@ export class Scene {
         accent,
         0,
       );
+    }
     for (const { kind, at } of handles) {
       this.#knob(this.#pixel(at), SIGNS[kind] ? 9 : kind === "split" ? 3 : 5, panel);
       if (SIGNS[kind]) this.#sign(kind, this.#pixel(at), 17, accent);
     }
-    if (state.cursor && !["select", "pan"].includes(state.tool))
+    if (state.cursor && !["select", "pan"].includes(state.tool)) {
       this.#knob(this.#pixel(state.cursor), (SEAT_SIZE / 2) * scale + 3, "transparent");
+    }
   }
 }

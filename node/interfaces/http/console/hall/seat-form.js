@@ -11,9 +11,16 @@ import { rowOf } from "./layout.js";
 import { blockOf, extendRow, mark, paint, splitRows } from "./marks.js";
 import { append, deleteSelection } from "./tools.js";
 
-/** @param {import("./state.js").State} state @param {Fields} fields */
+/**
+ * @param {import("./state.js").State} state
+ * @param {Fields} fields
+ */
 export function seatForm(state, fields) {
-  /** @param {"type" | "restricted" | "blocked" | "aisle" | "number"} name @param {unknown} mixed @returns {Binding<any>} */
+  /**
+   * @param {"type" | "restricted" | "blocked" | "aisle" | "number"} name
+   * @param {unknown} mixed
+   * @returns {Binding<any>}
+   */
   const property = (name, mixed = false) => ({
     get: () => (state.seats.every((seat) => seat[name] === state.seats[0][name]) ? state.seats[0][name] : mixed),
     set: (value, gesture) => state.edit(mark(state.drawing, state.seats, { [name]: value }), gesture),
@@ -23,14 +30,16 @@ export function seatForm(state, fields) {
     get: () => rowOf(state.drawing.items, state.seats[0])?.label ?? "",
     set(label, gesture) {
       const block = blockOf(state.drawing, state.seats[0]);
-      if (block.kind !== "table")
+      if (block.kind !== "table") {
         state.edit(
           replace(state.drawing, [{ ...block, rowNames: { ...block.rowNames, [state.seats[0].row]: label } }]),
           gesture,
         );
+      }
     },
   };
-  const [isOne, { kind }] = [state.seats.length === 1, blockOf(state.drawing, state.seats[0])];
+  const isOne = state.seats.length === 1;
+  const { kind } = blockOf(state.drawing, state.seats[0]);
   return group(
     "",
     h(

@@ -7,16 +7,28 @@ export class Stamps {
   #width = 1;
   #height = 1;
 
-  /** Starts an empty layer. @param {HTMLCanvasElement} target */
+  /**
+   * Starts an empty layer.
+   * @param {HTMLCanvasElement} target
+   */
   clear({ width, height }) {
-    if (this.#width === width && this.#height === height) return void this.#pixels.fill(0);
+    if (this.#width === width && this.#height === height) {
+      this.#pixels.fill(0);
+      return;
+    }
     Object.assign(this.#canvas, { width, height });
-    [this.#width, this.#height] = [width, height];
+    this.#width = width;
+    this.#height = height;
     this.#image = new ImageData(width, height);
     this.#pixels = new Uint32Array(this.#image.data.buffer);
   }
 
-  /** @param {ReturnType<typeof ring>} shape @param {number} x @param {number} y @param {number} colour From `packed`. */
+  /**
+   * @param {ReturnType<typeof ring>} shape
+   * @param {number} x
+   * @param {number} y
+   * @param {number} colour From `packed`.
+   */
   stamp({ side, phases, masks }, x, y, colour) {
     const pixels = this.#pixels;
     const width = this.#width;
@@ -42,16 +54,21 @@ export class Stamps {
   }
 }
 
-/** Returns a ring's coverage of each pixel. Small ones have a mask for every third of a pixel, or rows would look uneven.
- * @param {number} outer @param {number} inner By default it is a disc. */
+/**
+ * Returns a ring's coverage of each pixel. Small ones have a mask for every third of a pixel, or rows would look
+ * uneven.
+ * @param {number} outer
+ * @param {number} inner By default it is a disc.
+ */
 export function ring(outer, inner = -1) {
-  const [side, phases] = [2 * Math.ceil(outer) + 1, outer < 14 ? 3 : 1];
+  const side = 2 * Math.ceil(outer) + 1;
+  const phases = outer < 14 ? 3 : 1;
   const masks = Array.from({ length: phases * phases }, (_, phase) => {
     const [x, y] = [phase % phases, Math.floor(phase / phases)].map(
       (part) => (side >> 1) + (part + 0.5) / phases - 0.5,
     );
-    return new Uint8ClampedArray(side * side).map((_, at) => {
-      const radius = Math.sqrt(((at % side) - x) ** 2 + (Math.floor(at / side) - y) ** 2);
+    return new Uint8ClampedArray(side * side).map((_, index) => {
+      const radius = Math.sqrt(((index % side) - x) ** 2 + (Math.floor(index / side) - y) ** 2);
       return 255 * (Math.min(outer - radius, radius - inner) + 0.5);
     });
   });

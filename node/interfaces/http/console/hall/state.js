@@ -1,4 +1,5 @@
-// What the parts of the editor share: the drawing with its history, the selection and the tool. Each change fires `change`.
+// What the parts of the editor share: the drawing with its history, the selection and the tool. Each change fires
+// `change`.
 
 /** @import { Drawing, Item } from "./drawing.js" */
 /** @import { Seat } from "./layout.js" */
@@ -33,7 +34,9 @@ export class State extends EventTarget {
     this.band = drawing.bands[0].id;
   }
 
-  /** @param {Partial<Pick<State, "items" | "seats" | "cursor" | "tool" | "reach" | "band" | "withCompanion">>} changes */
+  /**
+   * @param {Partial<Pick<State, "items" | "seats" | "cursor" | "tool" | "reach" | "band" | "withCompanion">>} changes
+   */
   set(changes) {
     Object.assign(this, changes);
     this.dispatchEvent(new Event("change"));
@@ -49,17 +52,26 @@ export class State extends EventTarget {
     this.set({ tool: "select", items, seats: [] });
   }
 
-  /** Makes an edit, or fires `full` if it has too many seats.
-   * @param {Drawing} drawing @param {unknown} [gesture] Successive edits with the same gesture are undone together. */
+  /**
+   * Makes an edit, or fires `full` if it has too many seats.
+   * @param {Drawing} drawing
+   * @param {unknown} [gesture] Successive edits with the same gesture are undone together.
+   */
   edit(drawing, gesture) {
     if (drawing === this.drawing) return;
-    if (totals(drawing.items).seats > SEATS_MAX) return void this.dispatchEvent(new Event("full"));
+    if (totals(drawing.items).seats > SEATS_MAX) {
+      this.dispatchEvent(new Event("full"));
+      return;
+    }
     if (!gesture || gesture !== this.#gesture) this.past = [...this.past.slice(1 - UNDO_MAX), this.#retired(drawing)];
     this.future = [];
     this.#show(drawing, gesture);
   }
 
-  /** Takes back the edits of a gesture that was interrupted. @param {unknown} gesture */
+  /**
+   * Takes back the edits of a gesture that was interrupted.
+   * @param {unknown} gesture
+   */
   cancel(gesture) {
     if (gesture === this.#gesture) this.#travel(this.past, []);
   }
@@ -72,15 +84,20 @@ export class State extends EventTarget {
     this.#travel(this.future, this.past);
   }
 
-  /** Returns the drawing for the history. Items that are about to be replaced lose their cached seats, which are large.
-   * @param {Drawing} next */
+  /**
+   * Returns the drawing for the history. Items that are about to be replaced lose their cached seats, which are large.
+   * @param {Drawing} next
+   */
   #retired(next) {
     const staying = new Set(next.items);
     for (const item of this.drawing.items) if (!staying.has(item)) layoutOf.forget(item);
     return this.drawing;
   }
 
-  /** @param {Drawing[]} from @param {Drawing[]} to */
+  /**
+   * @param {Drawing[]} from
+   * @param {Drawing[]} to
+   */
   #travel(from, to) {
     const drawing = from.pop();
     if (!drawing) return;
@@ -88,7 +105,10 @@ export class State extends EventTarget {
     this.#show(drawing);
   }
 
-  /** @param {Drawing} drawing @param {unknown} [gesture] */
+  /**
+   * @param {Drawing} drawing
+   * @param {unknown} [gesture]
+   */
   #show(drawing, gesture) {
     const selected = new Set(this.items.map(({ id }) => id));
     this.drawing = drawing;

@@ -7,17 +7,32 @@ import { placing, rounded } from "./geometry.js";
 import { layoutOf } from "./layout.js";
 import { paint, toggleWheelchair } from "./marks.js";
 
-const [PREMIUM, STANDARD, ECONOMY] = [1, 2, 3];
+const PREMIUM = 1;
+const STANDARD = 2;
+const ECONOMY = 3;
 
-/** @param {Words} word @param {Item[]} items @returns {Drawing} */
+/**
+ * @param {Words} word
+ * @param {Item[]} items
+ * @returns {Drawing}
+ */
 const hall = (word, items, bands = ["premium", "standard", "economy"]) => ({
   format: FORMAT,
   name: "",
-  bands: bands.map((name, at) => ({ id: at + 1, name: word(name), color: COLOURS[name === "standard" ? 1 : at] })),
-  items: items.map((item, at) => ({ ...item, id: at + 1 })),
+  bands: bands.map((name, index) => ({
+    id: index + 1,
+    name: word(name),
+    color: COLOURS[name === "standard" ? 1 : index],
+  })),
+  items: items.map((item, index) => ({ ...item, id: index + 1 })),
 });
 
-/** Puts a wheelchair place at both ends of some rows. @param {Drawing} drawing @param {number} item @param {number[]} rows */
+/**
+ * Puts a wheelchair place at both ends of some rows.
+ * @param {Drawing} drawing
+ * @param {number} item
+ * @param {number[]} rows
+ */
 function accessible(drawing, item, rows) {
   return rows
     .flatMap((row) => [
@@ -30,10 +45,16 @@ function accessible(drawing, item, rows) {
     }, drawing);
 }
 
-/** Returns rows that face a centre from a distance. @param {number} angle @param {number} x @param {number} y @param {Partial<Rows>} given */
-function around(angle, x, y, given) {
+/**
+ * Returns rows that face a centre from a distance.
+ * @param {number} angle
+ * @param {number} x
+ * @param {number} y
+ * @param {Partial<Rows>} overrides
+ */
+function around(angle, x, y, overrides) {
   const at = placing({ x: 0, y: 0, angle })({ x, y });
-  return newRows({ x: rounded(at.x), y: rounded(at.y), angle, ...given });
+  return newRows({ x: rounded(at.x), y: rounded(at.y), angle, ...overrides });
 }
 
 /** @type {Record<string, (word: Words) => Drawing>} */
@@ -86,8 +107,8 @@ export const TEMPLATES = {
         word,
         [
           newArea("stage", { label: word("stage"), shape: "ellipse", width: 200, height: 200 }),
-          ...["south", "west", "north", "east"].map((name, at) =>
-            around([0, 90, 180, -90][at], 0, 190, {
+          ...["south", "west", "north", "east"].map((name, index) =>
+            around([0, 90, 180, -90][index], 0, 190, {
               section: word(name),
               rows: 7,
               seats: 8,
@@ -107,14 +128,14 @@ export const TEMPLATES = {
       word,
       [
         newArea("stage", { label: word("stage"), height: 80 }),
-        ...Array.from({ length: 15 }, (_, at) =>
+        ...Array.from({ length: 15 }, (_, index) =>
           newTable({
             section: word("tables"),
-            label: String(at + 1),
-            band: at < 5 ? PREMIUM : STANDARD,
-            x: ((at % 5) - 2) * 125,
-            y: 150 + Math.floor(at / 5) * 125,
-            marks: at === 0 || at === 4 ? { 0: { 0: { type: "wheelchair" }, 1: { type: "companion" } } } : {},
+            label: String(index + 1),
+            band: index < 5 ? PREMIUM : STANDARD,
+            x: ((index % 5) - 2) * 125,
+            y: 150 + Math.floor(index / 5) * 125,
+            marks: index === 0 || index === 4 ? { 0: { 0: { type: "wheelchair" }, 1: { type: "companion" } } } : {},
           }),
         ),
       ],
@@ -138,8 +159,8 @@ export const TEMPLATES = {
     const stands = [0, 90, 180, -90].flatMap((angle, side) => {
       const [count, depth] = side % 2 ? [3, 1925] : [5, 1155];
       const stand = { rows: 34, lettering: "numbers" };
-      const straight = Array.from({ length: count }, (_, at) =>
-        around(angle, ((count - 1) / 2 - at) * 770, depth + 300, {
+      const straight = Array.from({ length: count }, (_, index) =>
+        around(angle, ((count - 1) / 2 - index) * 770, depth + 300, {
           ...stand,
           seats: 28,
           band: side % 2 ? STANDARD : PREMIUM,
@@ -159,7 +180,7 @@ export const TEMPLATES = {
     return accessible(
       hall(word, [
         newArea("stage", { label: word("pitch"), width: 3600, height: 2200 }),
-        ...stands.map((stand, at) => ({ ...stand, section: `${word("block")} ${at + 1}` })),
+        ...stands.map((stand, index) => ({ ...stand, section: `${word("block")} ${index + 1}` })),
       ]),
       3,
       [0, 33],

@@ -4,7 +4,10 @@ import { h } from "../dom.js";
 import { State } from "./state.js";
 import { View } from "./view.js";
 
-/** @param {() => Promise<import("./drawing.js").Drawing>} load @param {AbortSignal} signal */
+/**
+ * @param {() => Promise<import("./drawing.js").Drawing>} load
+ * @param {AbortSignal} signal
+ */
 export function thumbnail(load, signal) {
   const canvas = h("canvas", { class: "hall-thumbnail", "aria-hidden": "true" });
   const observer = new IntersectionObserver(

@@ -1,5 +1,5 @@
-// Converts a drawing to the plan that events are made from. The plan states its aisles and its stage, so the server need not
-// infer them from positions and names.
+// Converts a drawing to the plan that events are made from. The plan states its aisles and its stage, so the server
+// need not infer them from positions and names.
 
 /** @import { Area, Block, Drawing, Kept, Point } from "./drawing.js" */
 /** @import { Seat } from "./layout.js" */
@@ -13,39 +13,51 @@ const GREY = "#9aa1ac";
 /** @typedef {{label: string, seats: Seat[], kept?: Kept}} SoldRow */
 
 /** @param {Seat[]} seats */
-const reversed = (seats) => seats.map((seat, at) => ({ ...seat, aisle: seats[at - 1]?.aisle ?? false })).reverse();
+const reversed = (seats) =>
+  seats.map((seat, index) => ({ ...seat, aisle: seats[index - 1]?.aisle ?? false })).reverse();
 
-/** Joins the parts of a row by their nearest ends. @param {Seat[][]} parts */
+/**
+ * Joins the parts of a row by their nearest ends.
+ * @param {Seat[][]} parts
+ */
 function joined([first, ...rest]) {
   let row = first;
   while (rest.length) {
-    const ways = rest.flatMap((part, at) =>
+    const candidates = rest.flatMap((part, index) =>
       [part, reversed(part)]
         .flatMap((seats) => [
           [row, seats],
           [seats, row],
         ])
-        .map(([head, tail]) => ({ at, head, tail, gap: distance(head[head.length - 1], tail[0]) })),
+        .map(([head, tail]) => ({ at: index, head, tail, gap: distance(head[head.length - 1], tail[0]) })),
     );
-    const { at, head, tail, gap } = ways.reduce((best, way) => (way.gap < best.gap ? way : best));
+    const { at, head, tail, gap } = candidates.reduce((best, candidate) =>
+      candidate.gap < best.gap ? candidate : best,
+    );
     row = [...head.with(-1, { ...head[head.length - 1], aisle: gap > PITCH * ADJACENT }), ...tail];
     rest.splice(at, 1);
   }
   return row;
 }
 
-/** A row has two ends, but a table has none. Cuts it where no party can sit across anyway. @param {Seat[]} seats */
+/**
+ * A row has two ends, but a table has none. Cuts it where no party can sit across anyway.
+ * @param {Seat[]} seats
+ */
 function opened(seats) {
   const kinds = seats.map(({ band, type, blocked }) => `${band} ${!type} ${blocked}`);
   const start = Math.max(
     0,
-    kinds.findIndex((kind, at) => kind !== kinds.at(at - 1)),
+    kinds.findIndex((kind, index) => kind !== kinds.at(index - 1)),
   );
   return [...seats.slice(start), ...seats.slice(0, start)];
 }
 
-/** Returns a section's rows. Rows of different blocks are one if they have the same label and different numbers.
- * @param {Block[]} blocks @returns {SoldRow[]} */
+/**
+ * Returns a section's rows. Rows of different blocks are one if they have the same label and different numbers.
+ * @param {Block[]} blocks
+ * @returns {SoldRow[]}
+ */
 export function rowsOf(blocks) {
   /** @type {{label: string, kept?: Kept, parts: Seat[][]}[]} */
   const rows = [];
@@ -55,9 +67,9 @@ export function rowsOf(blocks) {
     for (const { label, kept, seats } of layoutOf(block).rows.filter((row) => row.seats.length)) {
       const parts = block.kind === "table" ? undefined : byLabel.get(folded(label));
       const taken = new Set(parts?.flat().map(({ number }) => number));
-      if (parts?.every(([{ item }]) => item !== block.id) && !seats.some(({ number }) => taken.has(number)))
+      if (parts?.every(([{ item }]) => item !== block.id) && !seats.some(({ number }) => taken.has(number))) {
         parts.push(seats);
-      else {
+      } else {
         const row = { label, kept, parts: [block.kind === "table" ? opened(seats) : seats] };
         rows.push(row);
         byLabel.set(folded(label), row.parts);
@@ -67,16 +79,23 @@ export function rowsOf(blocks) {
   return rows.map(({ label, kept, parts }) => ({ label, kept, seats: joined(parts) }));
 }
 
-/** Groups blocks by the name of their section. @param {Drawing} drawing */
+/**
+ * Groups blocks by the name of their section.
+ * @param {Drawing} drawing
+ */
 export function sectionsOf({ items }) {
   /** @type {Map<string, Block[]>} */
   const sections = new Map();
-  for (const block of items.filter(isBlock))
+  for (const block of items.filter(isBlock)) {
     sections.set(folded(block.section), [...(sections.get(folded(block.section)) ?? []), block]);
+  }
   return [...sections.values()];
 }
 
-/** @param {Area} area @param {(point: Point) => Point} position */
+/**
+ * @param {Area} area
+ * @param {(point: Point) => Point} position
+ */
 function planArea(area, position) {
   const { kind, width, height, labelAt = ORIGIN } = area;
   const shape = kind === "text" ? "text" : area.shape;
@@ -103,7 +122,10 @@ function uniqueIds() {
   /** @type {Record<string, Set<unknown>>} */
   const used = { uuid: new Set(), zone_id: new Set(), seat_guid: new Set() };
   const isRepeated = (/** @type {Set<unknown>} */ ids, /** @type {unknown} */ id) => ids.size === ids.add(id).size;
-  /** @param {Kept | undefined} kept @param {string} [guid] */
+  /**
+   * @param {Kept | undefined} kept
+   * @param {string} [guid]
+   */
   return (kept, guid) => {
     /** @type {Kept} */
     const fields = {};
@@ -120,7 +142,8 @@ function uniqueIds() {
 export function toPlan(drawing) {
   const items = drawing.items.filter(({ kind }) => kind !== "picture");
   const box = boxAround(items, 2 * PITCH);
-  const [left, top] = [Math.floor(box.left), Math.floor(box.top)];
+  const left = Math.floor(box.left);
+  const top = Math.floor(box.top);
   const position = (/** @type {Point} */ { x, y }) => ({ x: rounded(x - left), y: rounded(y - top) });
   const unique = uniqueIds();
   // Only bands that are in use become categories, because each of those needs a price.
@@ -136,7 +159,10 @@ export function toPlan(drawing) {
     used.add(name).add(full);
     return full;
   }
-  /** @param {Seat} seat @param {number} at */
+  /**
+   * @param {Seat} seat
+   * @param {number} at
+   */
   const planSeat = (seat, at) =>
     Object.assign(unique(seat.kept, `s${seat.item}.${seat.row}.${seat.column}`), {
       seat_number: seat.number,

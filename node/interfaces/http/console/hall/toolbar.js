@@ -3,7 +3,7 @@
 /** @import { Item } from "./drawing.js" */
 /** @import { State } from "./state.js" */
 /** @import { View } from "./view.js" */
-import { problemBox, tell } from "../ask.js";
+import { problemBox, showMessage } from "../ask.js";
 import { button, h } from "../dom.js";
 import { icon } from "../icons.js";
 import { shrink } from "../picture.js";
@@ -16,7 +16,8 @@ import { boxAround } from "./layout.js";
 import { unusedName } from "./numbering.js";
 import { TOOLS, append } from "./tools.js";
 
-const [PICTURE_SIDE_MAX, PICTURE_BYTES_WANTED] = [2000, 500_000];
+const PICTURE_SIDE_MAX = 2000;
+const PICTURE_BYTES_WANTED = 500_000;
 
 /** @param {State} state */
 const nextSection = ({ drawing, band }) => ({
@@ -38,7 +39,10 @@ const NEW_ITEMS = {
   text: () => newArea("text", { label: t("hall.word.entrance"), width: 100, height: 30 }),
 };
 
-/** @param {View} view @param {File} file */
+/**
+ * @param {View} view
+ * @param {File} file
+ */
 async function addPicture(view, file) {
   const jpeg = await shrink(file, PICTURE_SIDE_MAX, PICTURE_BYTES_WANTED);
   const size = await createImageBitmap(jpeg);
@@ -64,8 +68,11 @@ export function addButtons(view) {
   const { state } = view;
   const file = h("input", { type: "file", accept: "image/*", hidden: true });
   file.onchange = async () => {
-    if (file.files?.[0])
-      await addPicture(view, file.files[0]).catch((error) => tell(t("hall.kind.picture"), problemBox(error, null)));
+    if (file.files?.[0]) {
+      await addPicture(view, file.files[0]).catch((error) =>
+        showMessage(t("hall.kind.picture"), problemBox(error, null)),
+      );
+    }
     file.value = "";
   };
   /** @param {string} name */
@@ -98,7 +105,10 @@ export function addButtons(view) {
   );
 }
 
-/** @param {View} view @param {import("./fields.js").Fields} fields */
+/**
+ * @param {View} view
+ * @param {import("./fields.js").Fields} fields
+ */
 export function toolButtons({ state, canvas }, fields) {
   fields.watch(() => (canvas.dataset.tool = state.tool));
   return h(
@@ -107,7 +117,10 @@ export function toolButtons({ state, canvas }, fields) {
     Object.entries(TOOLS).map(([name, tool]) => {
       const element = button(
         [icon(tool.icon), t(`hall.tool.${name}`)],
-        () => (state.use(name), canvas.focus({ preventScroll: true })),
+        () => {
+          state.use(name);
+          canvas.focus({ preventScroll: true });
+        },
         "ghost",
       );
       element.title = `${t(`hall.tool.${name}`)} (${tool.key})`;

@@ -7,7 +7,10 @@ import { remove } from "./arrange.js";
 import { resolve, rowOf } from "./layout.js";
 import { mark, paint, toggleAisle, toggleWheelchair } from "./marks.js";
 
-/** Tools that sweep act on all seats under a drag. @type {Record<string, {icon: string, key: string, sweeps?: boolean}>} */
+/**
+ * Tools that sweep act on all seats under a drag.
+ * @type {Record<string, {icon: string, key: string, sweeps?: boolean}>}
+ */
 export const TOOLS = {
   select: { icon: "pointer", key: "1" },
   seats: { icon: "seat", key: "2", sweeps: true },
@@ -18,12 +21,18 @@ export const TOOLS = {
   pan: { icon: "hand", key: "7" },
 };
 
-/** @param {State} state @param {Seat[]} seats */
+/**
+ * @param {State} state
+ * @param {Seat[]} seats
+ */
 export const wholeRows = ({ drawing }, seats) =>
   [...new Set(seats.map((seat) => rowOf(drawing.items, seat)))].flatMap((row) => row?.places ?? []);
 
-/** Starts one use of the current tool, which is one step to undo. Returns the function that applies it to seats.
- * @param {State} state @param {Seat} [first] Starting on a removed seat restores seats, and on a selected one deselects them. */
+/**
+ * Starts one use of the current tool, which is one step to undo. Returns the function that applies it to seats.
+ * @param {State} state
+ * @param {Seat} [first] Starting on a removed seat restores seats, and on a selected one deselects them.
+ */
 export function stroke(state, first) {
   const isInverse = Boolean(first && (state.tool === "erase" ? first.removed : state.seats.includes(first)));
   /** @param {Seat[]} given */
@@ -31,7 +40,7 @@ export function stroke(state, first) {
     const { drawing, tool } = state;
     const places = state.reach === "row" ? wholeRows(state, given) : resolve(drawing.items, given);
     const seats = places.filter(({ removed }) => !removed);
-    if (tool === "erase")
+    if (tool === "erase") {
       state.edit(
         mark(
           drawing,
@@ -40,6 +49,7 @@ export function stroke(state, first) {
         ),
         apply,
       );
+    }
     if (!seats.length) return;
     if (tool === "paint") state.edit(paint(drawing, seats, state.band), apply);
     if (tool === "wheelchair") state.edit(toggleWheelchair(drawing, seats[0], state.withCompanion));
@@ -52,7 +62,11 @@ export function stroke(state, first) {
   };
 }
 
-/** Makes an edit that appends items, and selects them. @param {State} state @param {Drawing} drawing */
+/**
+ * Makes an edit that appends items, and selects them.
+ * @param {State} state
+ * @param {Drawing} drawing
+ */
 export function append(state, drawing) {
   const count = state.drawing.items.length;
   state.edit(drawing);

@@ -8,7 +8,9 @@ import { handlesOf } from "./handles.js";
 import { boxAround } from "./layout.js";
 import { Scene } from "./scene.js";
 
-const [SCALE_MIN, SCALE_FITTED_MAX, SCALE_MAX] = [0.003, 1.2, 3];
+const SCALE_MIN = 0.003;
+const SCALE_FITTED_MAX = 1.2;
+const SCALE_MAX = 3;
 
 export class View {
   /** CSS pixels for each unit of the hall. */
@@ -24,7 +26,11 @@ export class View {
   #isFitted = true;
   #frame = 0;
 
-  /** @param {HTMLCanvasElement} canvas @param {import("./state.js").State} state @param {AbortSignal} signal */
+  /**
+   * @param {HTMLCanvasElement} canvas
+   * @param {import("./state.js").State} state
+   * @param {AbortSignal} signal
+   */
   constructor(canvas, state, signal, isThumbnail = false) {
     this.canvas = canvas;
     this.state = state;
@@ -32,7 +38,8 @@ export class View {
     /** @type {Scene} */
     this.scene = new Scene(this);
     const refresh = () => {
-      [this.width, this.height] = [canvas.clientWidth, canvas.clientHeight];
+      this.width = canvas.clientWidth;
+      this.height = canvas.clientHeight;
       if (!this.width || !this.height) return;
       if (this.#isFitted) this.fit();
       this.scene.prepare();
@@ -84,7 +91,10 @@ export class View {
     this.repaint();
   }
 
-  /** Brings a box into view. @param {Box} box */
+  /**
+   * Brings a box into view.
+   * @param {Box} box
+   */
   reveal(box) {
     const seen = this.visible();
     if (cornersOf(box).every((corner) => contains(seen, corner))) return;
@@ -97,14 +107,20 @@ export class View {
     );
   }
 
-  /** @param {number} right @param {number} down In CSS pixels. */
+  /**
+   * @param {number} right
+   * @param {number} down In CSS pixels.
+   */
   pan(right, down) {
     this.centre = { x: this.centre.x - right / this.scale, y: this.centre.y - down / this.scale };
     this.#isFitted = false;
     this.repaint();
   }
 
-  /** @param {number} factor @param {Point} pixel It stays in place. */
+  /**
+   * @param {number} factor
+   * @param {Point} pixel It stays in place.
+   */
   zoom(factor, pixel = { x: this.width / 2, y: this.height / 2 }) {
     const before = this.toHall(pixel);
     this.scale = clamp(this.scale * factor, SCALE_MIN, SCALE_MAX);

@@ -1,9 +1,9 @@
 // The dialog of every import. The node checks the file after each choice, and nothing changes until it is confirmed.
 
 import { Problem, send, withQuery } from "../api.js";
-import { dialog, isUnknown, notify, problemBox, tell } from "../ask.js";
+import { dialog, isUnknownOutcome, notify, problemBox, showMessage } from "../ask.js";
 import { callout, empty, saveFile } from "../components.js";
-import { bar, button, fill, h, quiet } from "../dom.js";
+import { bar, button, fill, h, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 import { findings, mapping, options } from "./preview.js";
@@ -23,9 +23,17 @@ const RETRY_MS = 3000;
  * @property {(report: Api["ImportReport"]) => unknown} done
  */
 
-/** Imports a file into the page's event. @param {Page} page @param {string} kind @param {Query} [query] */
+/**
+ * Imports a file into the page's event.
+ * @param {Page} page
+ * @param {string} kind
+ * @param {Query} [query]
+ */
 export function importDialog(page, kind, query) {
-  /** @param {`${Http.EventPath}/imports${"" | "/check"}`} path @returns {Job["check"]} */
+  /**
+   * @param {`${Http.EventPath}/imports${"" | "/check"}`} path
+   * @returns {Job["check"]}
+   */
   const post = (path) => (file, chosen) => send("POST", withQuery(path, { kind, ...chosen }), file);
   const isTemporary = page.event.test_mode && !["house-seats", "promo-codes"].includes(kind);
   open({
@@ -38,7 +46,11 @@ export function importDialog(page, kind, query) {
   });
 }
 
-/** Turns a list of seats into a plan. @param {(plan: unknown) => unknown} use @param {File} [chosen] */
+/**
+ * Turns a list of seats into a plan.
+ * @param {(plan: unknown) => unknown} use
+ * @param {File} [chosen]
+ */
 export function importSeatList(use, chosen) {
   open(
     {
@@ -51,10 +63,15 @@ export function importSeatList(use, chosen) {
   );
 }
 
-/** @param {Job} job @param {File} [first] */
+/**
+ * @param {Job} job
+ * @param {File} [first]
+ */
 function open(job, first) {
   const { kind } = job;
-  const [body, outcome, buttons] = [h("div", { class: "stack" }), h("div"), bar()];
+  const body = h("div", { class: "stack" });
+  const outcome = h("div");
+  const buttons = bar();
   const status = h("span", { role: "status", class: "quiet grow" });
   const picker = h("input", {
     type: "file",
@@ -71,16 +88,16 @@ function open(job, first) {
   const fields = h(
     "fieldset",
     { class: "stack" },
-    quiet(t(`import.${kind}.about`)),
+    mutedText(t(`import.${kind}.about`)),
     job.warning,
     h("label", { class: "import-file" }, icon("upload"), caption, picker),
     fill(body, bar(example)),
   );
   /** @param {DragEvent} event */
-  const drop = (event) => (
-    event.preventDefault(),
-    event.type === "drop" && !fields.disabled && choose(event.dataTransfer?.files[0])
-  );
+  const drop = (event) => {
+    event.preventDefault();
+    if (event.type === "drop" && !fields.disabled) choose(event.dataTransfer?.files[0]);
+  };
   const root = h(
     "div",
     { class: "stack import", ondragover: drop, ondrop: drop },
@@ -97,12 +114,12 @@ function open(job, first) {
   /** @type {Api["ImportReport"] | undefined} */
   let shown;
   /** Counts the checks, so that a late answer is ignored. */
-  let turn = 0;
+  let latestCheck = 0;
 
   /** @param {File} [chosen] */
   async function choose(chosen) {
     if (!chosen) return;
-    turn++;
+    latestCheck++;
     fill(buttons, cancel);
     try {
       if (chosen.size > BYTES_MAX) throw new Error(t("import.too_large"));
@@ -110,30 +127,37 @@ function open(job, first) {
       file = new File([await chosen.arrayBuffer()], chosen.name);
     } catch (error) {
       [body, status].forEach((part) => fill(part));
-      return void fill(outcome, problemBox(error, null));
+      fill(outcome, problemBox(error, null));
+      return;
     } finally {
       picker.value = "";
     }
     fill(caption, h("strong", {}, file.name), h("small", {}, t("import.another")));
     fill(body);
     // A corrected file keeps the choices, as long as its headings are the same.
-    const [before, isMapped] = [shown, ["sheet", "header_row", "columns"].some((name) => query[name] != null)];
+    const before = shown;
+    const isMapped = ["sheet", "header_row", "columns"].some((name) => query[name] != null);
     /** @param {Api["ImportReport"]} [report] */
     const headings = (report) => String(report?.columns.map((column) => column.heading));
-    const mine = turn + 1;
+    const thisCheck = latestCheck + 1;
     const after = await change({});
-    if (isMapped && turn === mine && headings(after) !== headings(before))
+    if (isMapped && latestCheck === thisCheck && headings(after) !== headings(before)) {
       await change({ sheet: null, header_row: null, columns: null });
+    }
   }
 
-  /** Checks the file, once no import is in progress. @param {() => boolean} isWanted */
+  /**
+   * Checks the file, once no import is in progress.
+   * @param {() => boolean} isWanted
+   */
   async function checked(isWanted) {
     for (;;) {
       try {
         return await job.check(file, query);
       } catch (error) {
-        if (!(error instanceof Problem && error.reason === "IMPORT_UNDER_WAY" && root.isConnected && isWanted()))
+        if (!(error instanceof Problem && error.reason === "IMPORT_UNDER_WAY" && root.isConnected && isWanted())) {
           throw error;
+        }
         status.textContent = t("import.waiting");
         await new Promise((resume) => setTimeout(resume, RETRY_MS));
       }
@@ -142,35 +166,36 @@ function open(job, first) {
 
   /** @param {Query} changes */
   async function change(changes) {
-    const mine = ++turn;
+    const thisCheck = ++latestCheck;
     query = { ...query, ...changes };
     status.textContent = t("import.checking");
     fill(outcome);
     fill(buttons, h("button", { class: "primary", disabled: true }, t("import.go")), cancel);
     try {
-      const report = await checked(() => mine === turn);
-      if (mine === turn) show(report);
+      const report = await checked(() => thisCheck === latestCheck);
+      if (thisCheck === latestCheck) show(report);
       return report;
     } catch (error) {
-      if (mine === turn) fail(error, () => change({}));
+      if (thisCheck === latestCheck) fail(error, () => change({}));
     }
   }
 
-  /** @param {unknown} error @param {() => unknown} again */
-  function fail(error, again, wrote = false) {
+  /**
+   * @param {unknown} error
+   * @param {() => unknown} retry
+   */
+  function fail(error, retry, isWrite = false) {
     fill(status);
     // A check changes nothing, so its outcome is never in doubt.
-    const problem = isUnknown(error) && !wrote ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error;
-    fill(outcome, problemBox(problem, again, wrote)).scrollIntoView({ block: "center" });
+    const problem = isUnknownOutcome(error) && !isWrite ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error;
+    fill(outcome, problemBox(problem, retry, isWrite)).scrollIntoView({ block: "center" });
   }
 
   /** @param {Api["ImportReport"]} report */
   function show(report) {
     const focused = body.contains(document.activeElement) && document.activeElement?.getAttribute("name");
-    const [{ added: count, error_count: errors }, isReady] = [
-      report,
-      !report.error_count && Boolean(report.added || report.plan),
-    ];
+    const { added: count, error_count: errors } = report;
+    const isReady = !report.error_count && Boolean(report.added || report.plan);
     shown = report;
     root.classList.add("wide");
     fill(body, findings(report, kind), options(report, kind, query, change), mapping(report, change));
@@ -183,7 +208,11 @@ function open(job, first) {
 
   /** @param {Api["ImportReport"]} report */
   async function commit(report, isRetry = false) {
-    if (!job.commit) return void (close(), job.done(report));
+    if (!job.commit) {
+      close();
+      job.done(report);
+      return;
+    }
     fields.disabled = true;
     fill(outcome);
     fill(buttons, button(t("close"), close));
@@ -193,9 +222,10 @@ function open(job, first) {
       const result = await job.commit(file, query);
       finish(isRetry ? report : result);
     } catch (error) {
-      if (!root.isConnected) return tell(t(`import.${kind}.title`), problemBox(error, null, true));
-      // Another check shows how a long import ended, or which row a buyer has got in the way of.
-      const [isOpen, after] = [isRetry || isUnknown(error), await checked(() => true).catch(() => null)];
+      if (!root.isConnected) return showMessage(t(`import.${kind}.title`), problemBox(error, null, true));
+      // Another check shows how a long import ended, or which row now conflicts with a sale.
+      const isOpen = isRetry || isUnknownOutcome(error);
+      const after = await checked(() => true).catch(() => null);
       if (isOpen && after && !after.added && !after.error_count) return finish(report);
       fields.disabled = false;
       show(after ?? report);
@@ -213,10 +243,8 @@ function open(job, first) {
 
   /** @param {Api["ImportReport"]} report */
   function finish(report) {
-    const [what, end] = [
-      t(`import.${kind}.count`, { count: report.added }),
-      button(t("import.finish"), close, "primary"),
-    ];
+    const what = t(`import.${kind}.count`, { count: report.added });
+    const end = button(t("import.finish"), close, "primary");
     if (!root.isConnected) return notify(t("import.done", { what }));
     root.classList.remove("wide");
     fill(root, h("div", { role: "alert" }, empty("check", t("import.done", { what }), t(`import.${kind}.done`), end)));

@@ -1,20 +1,27 @@
 // Shows what the node has read from a file: counts, errors by row, options, and the field of each column.
 
 import { callout, stats } from "../components.js";
-import { field, h, quiet, select } from "../dom.js";
-import { dated, decimal, detail, number, t } from "../text.js";
+import { field, h, mutedText, select } from "../dom.js";
+import { decimal, detail, nameWithDate, number, t } from "../text.js";
 
 /** @typedef {Record<string, string | number | boolean | null>} Query */
 /** @typedef {(changes: Query) => unknown} Change */
 
-/** Returns a column's name in a spreadsheet. @param {number} column @returns {string} */
+/**
+ * Returns a column's name in a spreadsheet.
+ * @param {number} column
+ * @returns {string}
+ */
 const letters = (column) =>
   column ? letters(Math.floor((column - 1) / 26)) + String.fromCharCode(65 + ((column - 1) % 26)) : "";
 
 /** @param {Event} event */
 const control = (event) => /** @type {HTMLInputElement} */ (event.target);
 
-/** @param {Api["ImportReport"]} report @param {string} kind */
+/**
+ * @param {Api["ImportReport"]} report
+ * @param {string} kind
+ */
 export function findings(report, kind) {
   const { errors, error_count: count } = report;
   if (errors[0]?.row === 0) return callout("warn", h("p", { class: "sentence" }, detail(errors[0].message)));
@@ -59,9 +66,19 @@ export function findings(report, kind) {
   ];
 }
 
-/** @param {Api["ImportReport"]} report @param {string} kind @param {Query} query @param {Change} change */
+/**
+ * @param {Api["ImportReport"]} report
+ * @param {string} kind
+ * @param {Query} query
+ * @param {Change} change
+ */
 export function options(report, kind, query, change) {
-  /** @param {string} name @param {string[][]} all @param {unknown} chosen @param {(value: string) => Query} changes */
+  /**
+   * @param {string} name
+   * @param {string[][]} all
+   * @param {unknown} chosen
+   * @param {(value: string) => Query} changes
+   */
   const choice = (name, all, chosen, changes) =>
     field(
       t(`import.option.${name}`),
@@ -80,7 +97,9 @@ export function options(report, kind, query, change) {
       }),
       t(`import.option.${name}`),
     );
-  const [unset, targets, last] = [["", t("import.unset")], report.code_targets, Math.max(report.header_row, 20)];
+  const unset = ["", t("import.unset")];
+  const targets = report.code_targets;
+  const last = Math.max(report.header_row, 20);
   const target = targets.findIndex(({ option, id }) => targets.length === 1 || query[option] === id);
   const headers = Array.from({ length: Math.min(last, 1000) + 1 }, (_, row) => [
     String(row),
@@ -92,7 +111,7 @@ export function options(report, kind, query, change) {
       "div",
       { class: "import-options" },
       targets.length > 0 &&
-        choice("target", [unset, ...targets.map(({ id }, at) => [String(at), id])], target, (at) => ({
+        choice("target", [unset, ...targets.map(({ id }, index) => [String(index), id])], target, (at) => ({
           rule: null,
           ticket_type: null,
           ...(at ? { [targets[Number(at)].option]: targets[Number(at)].id } : {}),
@@ -120,7 +139,10 @@ export function options(report, kind, query, change) {
   ];
 }
 
-/** @param {Api["ImportPerformance"][]} all @param {Change} change */
+/**
+ * @param {Api["ImportPerformance"][]} all
+ * @param {Change} change
+ */
 function performances(all, change) {
   // An empty value would select the default.
   const changed = () => change({ events: `${boxes.filter((box) => box.checked).map((box) => box.value)},` });
@@ -135,7 +157,10 @@ function performances(all, change) {
     }),
   );
   /** @param {Event} event */
-  const toggle = (event) => (boxes.forEach((box) => (box.checked = control(event).checked)), changed());
+  const toggle = (event) => {
+    boxes.forEach((box) => (box.checked = control(event).checked));
+    changed();
+  };
   return h(
     "fieldset",
     {},
@@ -149,22 +174,27 @@ function performances(all, change) {
     h(
       "div",
       { class: "import-dates" },
-      all.map((one, at) => h("label", { class: "check" }, boxes[at], dated(one.name, one.starts_at_local))),
+      all.map((one, index) =>
+        h("label", { class: "check" }, boxes[index], nameWithDate(one.name, one.starts_at_local)),
+      ),
     ),
   );
 }
 
-/** @param {Api["ImportReport"]} report @param {Change} change */
+/**
+ * @param {Api["ImportReport"]} report
+ * @param {Change} change
+ */
 export function mapping({ columns, fields, sample_rows }, change) {
   const names = [["", t("import.ignore")], ...fields.map(({ name }) => [name, t(`import.field.${name}`)])];
   const titles = columns.map((column) => column.heading || t("import.column", { column: letters(column.number) }));
   /** @type {HTMLSelectElement[]} */
-  const choices = columns.map((column, at) =>
+  const choices = columns.map((column, index) =>
     select(
       {
         name: `column-${column.number}`,
-        "aria-label": t("import.column.as", { column: titles[at] }),
-        onchange: () => chosen(choices[at]),
+        "aria-label": t("import.column.as", { column: titles[index] }),
+        onchange: () => chosen(choices[index]),
       },
       names,
       fields.find((one) => one.column === column.number)?.name ?? "",
@@ -181,12 +211,12 @@ export function mapping({ columns, fields, sample_rows }, change) {
     });
   }
   /** @param {number} at */
-  const look = (at) => (choices[at].value ? null : "quiet");
+  const className = (at) => (choices[at].value ? null : "quiet");
   return h(
     "div",
     {},
     h("h3", {}, t("import.mapping")),
-    quiet(t("import.mapping.hint")),
+    mutedText(t("import.mapping.hint")),
     h(
       "div",
       { class: "import-sheet", role: "group", "aria-label": t("import.mapping"), tabindex: 0 },
@@ -200,7 +230,9 @@ export function mapping({ columns, fields, sample_rows }, change) {
             "tr",
             {},
             h("td"),
-            titles.map((title, at) => h("th", { scope: "col", class: look(at) }, h("span", {}, title), choices[at])),
+            titles.map((title, index) =>
+              h("th", { scope: "col", class: className(index) }, h("span", {}, title), choices[index]),
+            ),
           ),
         ),
         h(
@@ -211,7 +243,7 @@ export function mapping({ columns, fields, sample_rows }, change) {
               "tr",
               {},
               h("th", { scope: "row" }, row),
-              columns.map((column, at) => h("td", { class: look(at) }, column.sample[index])),
+              columns.map((column, at) => h("td", { class: className(at) }, column.sample[index])),
             ),
           ),
         ),

@@ -1,13 +1,16 @@
 // The buyer of an order: correcting the contact details, resending the tickets, and exporting or erasing personal data.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, partly, submit } from "../ask.js";
+import { action, formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { callout, panel, saveFile } from "../components.js";
-import { bar, field, h, input, quiet, select } from "../dom.js";
+import { bar, field, h, input, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 
-/** Passes over a date of a season ticket that was cancelled or that the clerk cannot see. @param {{reason: string}} error */
+/**
+ * Skips a date of a season ticket that was cancelled or that the clerk cannot see.
+ * @param {{reason: string}} error
+ */
 const unlessGone = (error) =>
   ["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error);
 
@@ -27,7 +30,7 @@ async function edit({ page, path, order }) {
   /** @param {"postal_address" | "billing_address"} name */
   const address = (name) =>
     field(t(`field.${name}`), h("textarea", { name, rows: 3, class: "prose" }, details[name]), t(`buyer.${name}.hint`));
-  ask(
+  formDialog(
     t("buyer.edit"),
     [
       input(t("column.name"), "name", { value: details.name, maxlength: 200 }),
@@ -55,11 +58,12 @@ async function edit({ page, path, order }) {
           input(t("buyer.vat"), "vat_number", { value: details.vat_number }),
         ),
       ),
-      is_sending ? quiet(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
-      season.length > 0 && quiet(t("buyer.season")),
+      is_sending ? mutedText(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
+      season.length > 0 && mutedText(t("buyer.season")),
     ],
     async ({ name, email, phone, language, postal_address, billing_address, vat_number }, key) => {
-      // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing twice.
+      // This date is last, so that a correction that was interrupted still looks undone. Repeating one sends nothing
+      // twice.
       const others = season.filter((id) => id !== page.event.event_id);
       for (const [index, id] of [...others, page.event.event_id].entries()) {
         const saved = send(
@@ -68,7 +72,7 @@ async function edit({ page, path, order }) {
           { name, email, phone, language, postal_address, billing_address, vat_number },
           key,
         );
-        await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? partly : null);
+        await (index < others.length ? saved.catch(unlessGone) : saved).catch(index > 0 ? rethrowPartial : null);
       }
       notify(t("saved"));
       page.reload();
@@ -77,7 +81,11 @@ async function edit({ page, path, order }) {
   );
 }
 
-/** Both cover all of the organiser's events. @param {Page} page @param {string} mail */
+/**
+ * Returns the buttons for export and erasure, which cover all of the organiser's events.
+ * @param {Page} page
+ * @param {string} mail
+ */
 function privacyButtons(page, mail) {
   async function download() {
     const found = await send("POST", "/v1/subjects/export", { mail });
@@ -85,9 +93,9 @@ function privacyButtons(page, mail) {
   }
   async function erase() {
     const { entries } = await send("POST", "/v1/subjects/search", { mail });
-    ask(
+    formDialog(
       t("buyer.erase"),
-      quiet(t("buyer.erase.hint", { email: mail, entries: entries.length })),
+      mutedText(t("buyer.erase.hint", { email: mail, entries: entries.length })),
       (_, key) => send("POST", "/v1/subjects/erase", { mail }, key).then(page.reload),
       submit(t("buyer.erase"), "danger"),
     );
@@ -100,7 +108,10 @@ function privacyButtons(page, mail) {
   );
 }
 
-/** @param {OrderView} view @param {Record<string, any>} row The order's row in the list of orders. */
+/**
+ * @param {OrderView} view
+ * @param {Record<string, any>} row The order's row in the list of orders.
+ */
 export function buyer(view, { name, mail }) {
   const { page, path, order } = view;
   /** @param {string} key */
@@ -111,7 +122,7 @@ export function buyer(view, { name, mail }) {
   }
   return panel(
     { title: t("buyer.title"), icon: "user" },
-    h("div", {}, name && h("p", {}, h("b", {}, name)), mail ? h("p", {}, mail) : quiet(t("buyer.none"))),
+    h("div", {}, name && h("p", {}, h("b", {}, name)), mail ? h("p", {}, mail) : mutedText(t("buyer.none"))),
     page.may("orders:manage") &&
       order.tickets.length > 0 &&
       bar(

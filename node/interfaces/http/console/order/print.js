@@ -18,7 +18,10 @@ let removeSheet = () => {};
 // Phones report the end of printing before they have rendered the page, so a sheet stays until the user goes on.
 for (const name of ["pointerdown", "keydown", "hashchange"]) addEventListener(name, () => removeSheet(), true);
 
-/** On a roll, each slip is a page, so that the printer can cut between them. @param {HTMLElement[]} slips */
+/**
+ * On a roll, each slip is a page, so that the printer can cut between them.
+ * @param {HTMLElement[]} slips
+ */
 async function printSlips(slips) {
   const sheet = h("div", { class: `sheet sheet-${paper()}` }, slips);
   await Promise.all(
@@ -43,7 +46,11 @@ async function printSlips(slips) {
 /** @param {Child[]} children */
 export const printSheet = (...children) => printSlips([h("div", { class: "slip" }, children)]);
 
-/** @param {Performance} page @param {string} orderId @param {string} [only] The number of a single ticket. */
+/**
+ * @param {Performance} page
+ * @param {string} orderId
+ * @param {string} [only] The number of a single ticket.
+ */
 export async function printTickets(page, orderId, only) {
   const [order, receipt] = await Promise.all([
     get(`${page.path}/orders/${orderId}/tickets`),
@@ -54,11 +61,17 @@ export async function printTickets(page, orderId, only) {
   await printSlips(tickets.map((ticket) => ticketSlip(page, receipt, ticket)));
 }
 
-/** @param {Performance} page @param {string} orderId */
+/**
+ * @param {Performance} page
+ * @param {string} orderId
+ */
 export const printReceipt = async (page, orderId) =>
   printSlips([receiptSlip(page, await get(`${page.path}/orders/${orderId}/receipt`))]);
 
-/** @param {Performance} page @param {string} orderId */
+/**
+ * @param {Performance} page
+ * @param {string} orderId
+ */
 export function printButtons(page, orderId, { hasTickets = true } = {}) {
   const choice = select(
     { "aria-label": t("print.paper") },

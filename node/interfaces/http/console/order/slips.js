@@ -13,14 +13,21 @@ const nameOf = ({ kind, names }) => inLanguage(names) || names[""] || word("rece
 /** @param {number} ppm */
 const rate = (ppm) => `${ppm / 10000}%`;
 
-/** Leaves out empty texts. @param {Child[]} texts */
+/**
+ * Leaves out empty texts.
+ * @param {Child[]} texts
+ */
 const paragraphs = (...texts) => texts.map((text) => text && h("p", {}, text));
 
 /** @param {Api["ReceiptParty"]} party */
 const addressOf = ({ address, vat_number }) =>
   paragraphs(address, vat_number && t("receipt.vat", { number: vat_number }));
 
-/** @param {Performance} page @param {Api["OrderReceipt"]} receipt @param {Api["PrintedTicket"]} ticket */
+/**
+ * @param {Performance} page
+ * @param {Api["OrderReceipt"]} receipt
+ * @param {Api["PrintedTicket"]} ticket
+ */
 export function ticketSlip({ event, zone }, receipt, ticket) {
   const item = receipt.lines.find((item) => item.ticket === ticket.number);
   const starts = item?.starts_at ?? event.starts_at;
@@ -48,7 +55,10 @@ export function ticketSlip({ event, zone }, receipt, ticket) {
   );
 }
 
-/** @param {Performance} page @param {Api["OrderReceipt"]} receipt */
+/**
+ * @param {Performance} page
+ * @param {Api["OrderReceipt"]} receipt
+ */
 export function receiptSlip({ event, zone }, receipt) {
   const { seller, customer, taxes } = receipt;
   /** @param {number} minor */

@@ -1,25 +1,36 @@
 // What a clerk can do with one ticket, apart from refunding or exchanging it.
 
 import { send } from "../api.js";
-import { action, ask, notify } from "../ask.js";
-import { button, input, quiet } from "../dom.js";
+import { action, formDialog, notify } from "../ask.js";
+import { button, input, mutedText } from "../dom.js";
 import { seatName, t } from "../text.js";
 import { line } from "../tickets.js";
 import { printTickets } from "./print.js";
 
-/** @param {OrderView} view @param {Api["PrintedTicket"]} ticket */
+/**
+ * @param {OrderView} view
+ * @param {Api["PrintedTicket"]} ticket
+ */
 export function ticketActions({ page, path, order }, ticket) {
   const ticketPath = /** @type {const} */ (`${path}/tickets/${ticket.number.split("-")[1]}`);
-  /** @param {string} label @param {() => Child} fields @param {(given: Record<string, string>, key: string) => Promise<unknown>} write */
+  /**
+   * @param {string} label
+   * @param {() => Child} fields
+   * @param {(given: Record<string, string>, key: string) => Promise<unknown>} write
+   */
   const change = (label, fields, write) =>
     button(
       label,
       () =>
-        ask(label, [line(seatName(ticket.place), ticket.typed_number, "inset"), fields()], async (given, key) => {
-          await write(given, key);
-          notify(t("done"));
-          page.reload();
-        }),
+        formDialog(
+          label,
+          [line(seatName(ticket.place), ticket.typed_number, "inset"), fields()],
+          async (formData, key) => {
+            await write(formData, key);
+            notify(t("done"));
+            page.reload();
+          },
+        ),
       "small",
     );
   /** @param {string} [hint] */
@@ -39,7 +50,7 @@ export function ticketActions({ page, path, order }, ticket) {
       ),
     change(
       t("order.reissue"),
-      () => quiet(t("order.reissue.hint")),
+      () => mutedText(t("order.reissue.hint")),
       (_, key) => send("POST", `${ticketPath}/reissue`, undefined, key),
     ),
     change(
@@ -47,7 +58,7 @@ export function ticketActions({ page, path, order }, ticket) {
       () => [
         attendee(),
         input(t("column.mail"), "email", { required: true, inputmode: "email", autocapitalize: "off" }),
-        quiet(t("order.transfer.hint")),
+        mutedText(t("order.transfer.hint")),
       ],
       ({ holder, document, email }, key) => send("POST", `${ticketPath}/transfer`, { holder, document, email }, key),
     ),

@@ -5,13 +5,18 @@ import { problemBox } from "../ask.js";
 import { badge, panel } from "../components.js";
 import { h, link, refill } from "../dom.js";
 import { reasonButton } from "../refund.js";
-import { moment, money, seatName, t, word } from "../text.js";
+import { money, seatName, t, timeElement, word } from "../text.js";
 
 /** @type {Record<string, string>} */
 const TONES = { sent: "good", failed: "bad", not_sent: "warn" };
 const PAUSE_MS_MAX = 30000;
 
-/** @param {OrderView} view @param {Api["TimelineStep"]} step @param {string} seller @returns {Child} */
+/**
+ * @param {OrderView} view
+ * @param {Api["TimelineStep"]} step
+ * @param {string} seller
+ * @returns {Child}
+ */
 function describe(view, step, seller) {
   const { page, order, tariff } = view;
   const { kind, message, exchange } = step;
@@ -56,7 +61,7 @@ function describe(view, step, seller) {
       }),
       " ",
       badge(word("timeline.state", message.state), TONES[message.state]),
-      // A webhook's error concerns whoever set it up.
+      // A webhook's error is shown only to staff who manage the event.
       message.cause &&
         (message.channel !== "webhook" || page.may("events:manage")) &&
         h("p", { lang: "en" }, message.cause),
@@ -69,12 +74,17 @@ function describe(view, step, seller) {
       method: word("till.method", step.method),
     });
   }
-  if (kind === "sold" || kind === "imported")
+  if (kind === "sold" || kind === "imported") {
     return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
+  }
   return t(`timeline.${kind}`, { ticket: step.ticket, gate: step.detail });
 }
 
-/** Keeps itself up to date while a message is waiting. @param {OrderView} view @param {string} seller */
+/**
+ * Keeps itself up to date while a message is waiting.
+ * @param {OrderView} view
+ * @param {string} seller
+ */
 export async function timeline(view, seller) {
   const { signal, zone } = view.page;
   const list = h("ol", { class: "timeline" });
@@ -85,7 +95,12 @@ export async function timeline(view, seller) {
     endsInExchange = Boolean(steps.findLast(({ kind }) => kind === "reversal")?.exchange);
     refill(list, steps, () =>
       steps.map((step) =>
-        h("li", {}, describe(view, step, seller), h("small", {}, step.by && `${step.by} · `, moment(step.at, zone))),
+        h(
+          "li",
+          {},
+          describe(view, step, seller),
+          h("small", {}, step.by && `${step.by} · `, timeElement(step.at, zone)),
+        ),
       ),
     );
     if (steps.some(({ message }) => message?.state === "waiting")) loadLater(pauseMs);

@@ -1,21 +1,25 @@
 // API keys for programs and devices, and the partners for which they sell.
 
 import { get, send } from "../api.js";
-import { ask, notify, submit, tell } from "../ask.js";
+import { formDialog, notify, showMessage, submit } from "../ask.js";
 import { callout, copyable, empty, panel } from "../components.js";
-import { button, field, h, input, quiet, select } from "../dom.js";
+import { button, field, h, input, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { table } from "../table.js";
 import { organiserChoice } from "../team/member.js";
-import { detail, moment, momentOf, ownZone, t, word } from "../text.js";
+import { browserZone, detail, t, timeElement, toTimestamp, word } from "../text.js";
 
 const ROLES = ["scanner", "organiser", "partner", "box-office", "auditor", "sre", "operator"];
 
-/** @param {Page} page @param {Api["PartnerView"][]} partners @param {string[]} organisers */
+/**
+ * @param {Page} page
+ * @param {Api["PartnerView"][]} partners
+ * @param {string[]} organisers
+ */
 function create({ session, reload }, partners, organisers) {
   const roles = session.role === "operator" ? ROLES : ["scanner", "organiser"];
   const role = select(
-    { name: "role", onchange: fit },
+    { name: "role", onchange: updateFields },
     roles.map((name) => [name, word("role", name)]),
     "partner",
   );
@@ -25,35 +29,41 @@ function create({ session, reload }, partners, organisers) {
   );
   const partnerField = field(t("column.partner"), partner, partners.length ? undefined : t("access.partner.first"));
   const organiser = organiserChoice(session, organisers, "");
-  function fit() {
+  function updateFields() {
     partnerField.hidden = partner.disabled = !["partner", "box-office"].includes(role.value);
   }
-  fit();
+  updateFields();
   const fields = [
     input(t("access.holder"), "holder", { required: true, maxlength: 80 }),
     field(t("access.role"), role),
     partnerField,
     organiser.fields,
-    input(t("access.expires"), "until", { type: "datetime-local" }, ownZone),
+    input(t("access.expires"), "until", { type: "datetime-local" }, browserZone),
   ];
-  ask(t("access.key"), fields, async (given, key) => {
-    const made = await send(
+  formDialog(t("access.key"), fields, async (formData, key) => {
+    const created = await send(
       "POST",
       "/v1/keys",
       {
-        holder: given.holder,
-        role: given.role,
-        organiser: organiser.read([given.role]) || undefined,
-        partner_id: Number(given.partner) || undefined,
-        until: given.until ? momentOf(given.until, ownZone) : undefined,
+        holder: formData.holder,
+        role: formData.role,
+        organiser: organiser.read([formData.role]) || undefined,
+        partner_id: Number(formData.partner) || undefined,
+        until: formData.until ? toTimestamp(formData.until, browserZone) : undefined,
       },
       key,
     );
-    const warnings = made.warnings?.map((warning) => callout("warn", detail(warning)));
+    const warnings = created.warnings?.map((warning) => callout("warn", detail(warning)));
     // This is shown even if the page cannot be reloaded: there is no second chance.
     addEventListener(
       "opened",
-      () => tell(t("access.secret", { name: given.holder }), copyable(made.key), quiet(t("access.once")), warnings),
+      () =>
+        showMessage(
+          t("access.secret", { name: formData.holder }),
+          copyable(created.key),
+          mutedText(t("access.once")),
+          warnings,
+        ),
       { once: true },
     );
     reload();
@@ -68,12 +78,15 @@ export async function open(page) {
     get("/v1/partners", signal),
     get("/v1/team", signal),
   ]);
-  const done = () => (notify(t("done")), reload());
+  const done = () => {
+    notify(t("done"));
+    return reload();
+  };
   /** @param {string} id */
   const revoke = (id) =>
-    ask(
+    formDialog(
       t("access.revoke"),
-      quiet(t(id === session.key_id ? "access.revoke.own" : "access.revoke.hint")),
+      mutedText(t(id === session.key_id ? "access.revoke.own" : "access.revoke.hint")),
       (_, key) => send("DELETE", `/v1/keys/${encodeURIComponent(id)}`, undefined, key).then(done),
       submit(`${t("access.revoke")} ${id}`, "danger"),
     );
@@ -84,12 +97,12 @@ export async function open(page) {
       word("role", role),
       organiser || t("access.all"),
       partners.find((partner) => partner.partner_id === partner_id)?.name,
-      moment(until, ownZone),
+      timeElement(until, browserZone),
       (session.role === "operator" || team.grantable_roles.includes(role)) &&
         button(t("access.revoke"), () => revoke(key_id), "small"),
     ]);
   const addPartner = () =>
-    ask(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) =>
+    formDialog(t("access.partner"), input(t("column.name"), "name", { required: true }), ({ name }, key) =>
       send("POST", "/v1/partners", { name }, key).then(done),
     );
   page.heading({

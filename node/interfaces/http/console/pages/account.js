@@ -3,7 +3,7 @@
 import { send } from "../api.js";
 import { form, notify, submit } from "../ask.js";
 import { panel } from "../components.js";
-import { h, input, link, quiet } from "../dom.js";
+import { h, input, link, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { ROLE_ICONS } from "../team/member.js";
 import { newPassword } from "../team/password.js";
@@ -49,7 +49,7 @@ export function open({ session, may, reload }) {
       { title: t("password"), icon: "lock", hint: session.has_password && t("password.change.hint") },
       session.has_password
         ? change
-        : quiet(
+        : mutedText(
             t("password.none"),
             may("keys:manage") && !username.includes("@") && [" ", link(t("password.none.invite"), "#/team")],
           ),

@@ -1,22 +1,26 @@
 // Accounting: one report over any period and any set of events.
 
-import { addDays, periodDays, PERIODS, today } from "../accounting/days.js";
+import { PERIODS, addDays, periodDays, today } from "../accounting/days.js";
 import { pickEvents } from "../accounting/event-picker.js";
 import { breakdown, statements } from "../accounting/statement.js";
 import { get, withQuery } from "../api.js";
 import { problemBox, submit } from "../ask.js";
 import { callout, chips, empty, panel } from "../components.js";
-import { bar, button, card, field, h, input, link, quiet, select, values } from "../dom.js";
+import { bar, button, card, field, h, input, link, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
 import { exportLinks } from "../table.js";
-import { dated, t, time } from "../text.js";
+import { nameWithDate, t, time } from "../text.js";
 
 const PATH = "/v1/reports/accounting";
 const DAY = { type: "date", min: "1970-01-01", max: "9998-12-31" };
 
 /** @typedef {ReturnType<typeof viewOf>} View */
 
-/** Completes the parameters of the address. @param {Record<string, string>} params @param {Api["EventEntry"][]} all */
+/**
+ * Completes the parameters of the address.
+ * @param {Record<string, string>} params
+ * @param {Api["EventEntry"][]} all
+ */
 function viewOf(params, all) {
   const { events, series, organiser, basis, by = "event" } = params;
   const seriesId = all.find(({ event_id }) => String(event_id) === series)?.series_id;
@@ -47,7 +51,7 @@ function viewOf(params, all) {
 /** @param {View} view */
 function eventsLabel({ chosen, filter }) {
   if (!filter.events && !filter.series) return filter.organiser ?? t("accounting.events.all");
-  if (chosen.length === 1) return dated(chosen[0].name, chosen[0].starts_at_local);
+  if (chosen.length === 1) return nameWithDate(chosen[0].name, chosen[0].starts_at_local);
   return t(filter.series && chosen.length ? "accounting.series" : "accounting.events", {
     name: chosen[0]?.name,
     count: chosen.length,
@@ -61,16 +65,19 @@ function periodLabel({ from, until, filter }) {
   return t(filter.basis ? "accounting.performances" : "accounting.transactions", { days });
 }
 
-/** @param {View} view @param {() => unknown} reload */
+/**
+ * @param {View} view
+ * @param {() => unknown} reload
+ */
 function filters({ all, offered, chosen, isTest, period, from, until, href, filter }, reload) {
   const organisers = [...new Set(all.map((event) => event.organiser).filter(Boolean))].sort();
   const mode = isTest ? "test" : "real";
   /** @param {Record<string, unknown>} [changes] */
   function show(changes) {
-    const given = values(form);
-    const keepsPeriod = period && given.from === (from ?? "") && given.until === (until ?? "");
-    const days = keepsPeriod ? { from: "", until: "" } : { period: given.from || given.until ? "" : "all" };
-    const address = href({ ...given, ...days, ...changes });
+    const formData = values(form);
+    const keepsPeriod = period && formData.from === (from ?? "") && formData.until === (until ?? "");
+    const days = keepsPeriod ? { from: "", until: "" } : { period: formData.from || formData.until ? "" : "all" };
+    const address = href({ ...formData, ...days, ...changes });
     if (address === location.hash) reload();
     else location.hash = address;
   }
@@ -84,7 +91,13 @@ function filters({ all, offered, chosen, isTest, period, from, until, href, filt
     );
   const form = h(
     "form",
-    { class: "accounting-filters", onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), show()) },
+    {
+      class: "accounting-filters",
+      onsubmit: (/** @type {Event} */ event) => {
+        event.preventDefault();
+        show();
+      },
+    },
     input(t("from"), "from", { ...DAY, value: from }),
     input(t("until"), "until", { ...DAY, value: until }),
     field(
@@ -126,7 +139,10 @@ function filters({ all, offered, chosen, isTest, period, from, until, href, filt
   return h("div", { class: "unprinted" }, card(null, chips(t("accounting.period"), periods), form));
 }
 
-/** @param {Page} page @param {View} view */
+/**
+ * @param {Page} page
+ * @param {View} view
+ */
 async function results(page, view) {
   const { from, until, isTest, filter, href } = view;
   if (from && until && until < from) throw new Error(t("accounting.reversed"));
@@ -162,7 +178,7 @@ async function results(page, view) {
       },
       breakdown(report),
     ),
-    quiet(t("accounting.method")),
+    mutedText(t("accounting.method")),
   ];
 }
 

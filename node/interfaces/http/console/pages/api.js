@@ -2,14 +2,18 @@
 
 import { get, newKey, url, withQuery } from "../api.js";
 import { form, submit } from "../ask.js";
-import { bar, card, field, fill, h, input, link, quiet } from "../dom.js";
+import { bar, card, field, fill, h, input, link, mutedText } from "../dom.js";
 import { t } from "../text.js";
 
 const SHOWN_MAX = 20000;
 
 /** @typedef {Record<string, any>} Part A part of the document. */
 
-/** @param {Part} document @param {Part} part @returns {Part} */
+/**
+ * @param {Part} document
+ * @param {Part} part
+ * @returns {Part}
+ */
 function resolved(document, part) {
   const inner = part.$ref
     ? part.$ref
@@ -20,10 +24,19 @@ function resolved(document, part) {
   return inner ? { ...resolved(document, inner), ...(part.description && { description: part.description }) } : part;
 }
 
-/** Lists operations or fields, without those that have a newer name. @param {Part} parts @returns {[string, Part][]} */
+/**
+ * Lists operations or fields, without those that have a newer name.
+ * @param {Part} parts
+ * @returns {[string, Part][]}
+ */
 const current = (parts) => Object.entries(parts).filter(([, part]) => !part.deprecated);
 
-/** Lists a schema's fields; those of an object within appear when it is opened. @param {Part} document @param {Part} given @returns {Child} */
+/**
+ * Lists a schema's fields; nested objects expand on demand.
+ * @param {Part} document
+ * @param {Part} given
+ * @returns {Child}
+ */
 function outline(document, given) {
   const schema = resolved(document, given);
   return h(
@@ -41,25 +54,31 @@ function outline(document, given) {
         " ",
         one.description,
       ];
-      const within = h("div");
+      const content = h("div");
       return h(
         "li",
         {},
         inner.properties
-          ? h("details", { ontoggle: () => fill(within, outline(document, inner)) }, h("summary", {}, text), within)
+          ? h("details", { ontoggle: () => fill(content, outline(document, inner)) }, h("summary", {}, text), content)
           : text,
       );
     }),
   );
 }
 
-/** Makes a body with the fields that it must have. @param {Part} document @param {Part} given @returns {unknown} */
+/**
+ * Returns an example body with the required fields.
+ * @param {Part} document
+ * @param {Part} given
+ * @returns {unknown}
+ */
 function example(document, given) {
   const { type, required = [], properties, minimum } = resolved(document, given);
-  if (properties)
+  if (properties) {
     return Object.fromEntries(
       required.map((/** @type {string} */ name) => [name, example(document, properties[name])]),
     );
+  }
   return (
     /** @type {Part} */ ({ string: "", integer: minimum ?? 0, number: 0, boolean: false, array: [] })[
       [type].flat()[0]
@@ -67,13 +86,16 @@ function example(document, given) {
   );
 }
 
-/** Reads the beginning of an answer: a stream has no end. @param {Response} answer */
-async function beginning(answer) {
-  const reader = answer.body?.pipeThrough(new TextDecoderStream()).getReader();
-  const enough = setTimeout(() => reader?.cancel(), 2000);
+/**
+ * Reads the beginning of a response, because a stream never ends.
+ * @param {Response} response
+ */
+async function readStart(response) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  const timeout = setTimeout(() => reader?.cancel(), 2000);
   let text = "";
   for (let part; text.length < SHOWN_MAX && (part = await reader?.read())?.value;) text += part.value;
-  clearTimeout(enough);
+  clearTimeout(timeout);
   reader?.cancel();
   try {
     return JSON.stringify(JSON.parse(text), null, 2);
@@ -82,12 +104,18 @@ async function beginning(answer) {
   }
 }
 
-/** @param {Part} document @param {string} path @param {string} method @param {Part} operation */
-function described(document, path, method, operation) {
+/**
+ * @param {Part} document
+ * @param {string} path
+ * @param {string} method
+ * @param {Part} operation
+ */
+function operationDetails(document, path, method, operation) {
   /** @type {Part[]} */
   const parameters = operation.parameters.filter((/** @type {Part} */ one) => one.in);
-  const [takes, body] = /** @type {[string, Part][]} */ (Object.entries(operation.requestBody?.content ?? {}))[0] ?? [];
-  const answers = (operation.responses[200] ?? operation.responses[201])?.content ?? {};
+  const [mediaType, body] =
+    /** @type {[string, Part][]} */ (Object.entries(operation.requestBody?.content ?? {}))[0] ?? [];
+  const responses = (operation.responses[200] ?? operation.responses[201])?.content ?? {};
   const result = h("div", { role: "status" });
   const fields = [
     h(
@@ -97,15 +125,15 @@ function described(document, path, method, operation) {
     ),
     body &&
       field(
-        takes,
+        mediaType,
         h(
           "textarea",
           { name: "the body", rows: 6 },
-          takes === "application/json" ? JSON.stringify(example(document, body.schema), null, 2) : "",
+          mediaType === "application/json" ? JSON.stringify(example(document, body.schema), null, 2) : "",
         ),
       ),
   ];
-  const trial = form(fields, submit(t("api.try"), method === "GET" ? "primary" : "danger"), async (given) => {
+  const requestForm = form(fields, submit(t("api.try"), method === "GET" ? "primary" : "danger"), async (given) => {
     const query = Object.fromEntries(
       parameters.filter((one) => one.in === "query").map(({ name }) => [name, given[name]]),
     );
@@ -113,27 +141,27 @@ function described(document, path, method, operation) {
       path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(given[name])),
       query,
     );
-    const answer = await fetch(url(address), {
+    const response = await fetch(url(address), {
       method,
       body: given["the body"],
       headers: { "x-onsale-console": "1", "idempotency-key": newKey() },
     });
-    fill(result, h("pre", { tabindex: 0 }, `${answer.status} ${answer.statusText}\n${await beginning(answer)}`));
+    fill(result, h("pre", { tabindex: 0 }, `${response.status} ${response.statusText}\n${await readStart(response)}`));
   });
   return h(
     "div",
     { class: "stack" },
-    quiet(
+    mutedText(
       operation["x-roles"]
         ? t("api.roles", { right: operation["x-right"], roles: operation["x-roles"].join(", ") })
         : t("api.open"),
     ),
     body && [h("h3", {}, t("api.takes")), outline(document, body.schema)],
-    Object.keys(answers).length > 0 && [
-      h("h3", {}, `${t("api.answers")}: ${Object.keys(answers).join(", ")}`),
-      outline(document, answers["application/json"]?.schema ?? {}),
+    Object.keys(responses).length > 0 && [
+      h("h3", {}, `${t("api.answers")}: ${Object.keys(responses).join(", ")}`),
+      outline(document, responses["application/json"]?.schema ?? {}),
     ],
-    trial,
+    requestForm,
     result,
   );
 }
@@ -144,8 +172,9 @@ export async function open({ signal }) {
   const document = await get("/v1/openapi.json", signal);
   const calls = Object.entries(document.paths).flatMap(([path, methods]) =>
     current(methods).map(([verb, operation]) => {
-      const [method, within] = [verb.toUpperCase(), h("div")];
-      const ontoggle = () => within.firstChild ?? fill(within, described(document, path, method, operation));
+      const method = verb.toUpperCase();
+      const content = h("div");
+      const ontoggle = () => content.firstChild ?? fill(content, operationDetails(document, path, method, operation));
       const summary = h(
         "summary",
         { lang: "en" },
@@ -154,7 +183,7 @@ export async function open({ signal }) {
       );
       return {
         tag: operation.tags[0],
-        element: h("details", { class: "call", ontoggle }, summary, within),
+        element: h("details", { class: "call", ontoggle }, summary, content),
         text: summary.textContent.toLowerCase(),
       };
     }),

@@ -1,12 +1,12 @@
-// The catalogue: one box, filters behind it, a hundred events a page.
+// The catalogue: a search box, filters, and a hundred events per page.
 
 import { get, withQuery } from "../api.js";
 import { submit } from "../ask.js";
 import { empty } from "../components.js";
-import { bar, card, field, h, input, link, quiet, select, values } from "../dom.js";
+import { bar, card, field, h, input, link, mutedText, select, values } from "../dom.js";
 import { bySeries, eventList } from "../event-list.js";
 import { icon } from "../icons.js";
-import { momentOf, ownZone, t } from "../text.js";
+import { browserZone, t, toTimestamp } from "../text.js";
 
 const FILTERS = ["kind", "place", "from", "until", "price_most"];
 
@@ -14,7 +14,11 @@ const FILTERS = ["kind", "place", "from", "until", "price_most"];
 export const newEventLink = ({ may }) =>
   may("events:manage") && link([icon("plus"), t("home.new")], "#/new", "button primary");
 
-/** Makes the address of a page from the fields of a form. @param {string} href @param {Child[]} fields */
+/**
+ * Returns a form that puts its fields into the page's query string.
+ * @param {string} href
+ * @param {Child[]} fields
+ */
 export function filterForm(href, ...fields) {
   /** @param {Event} event */
   const go = (event) => {
@@ -25,15 +29,21 @@ export function filterForm(href, ...fields) {
   return form;
 }
 
-/** Turns the days of a filter into the moments that the API takes; the last day is included.
- * @param {Record<string, string>} params @param {string} zone */
+/**
+ * Turns the days of a filter into the timestamps that the API takes; the last day is included.
+ * @param {Record<string, string>} params
+ * @param {string} zone
+ */
 export function withDays({ from, until, ...rest }, zone) {
-  /** Some zones skip midnight once a year. @param {string} day */
+  /**
+   * Some zones skip midnight once a year.
+   * @param {string} day
+   */
   const begin = (day) => {
     try {
-      return momentOf(`${day}T00:00`, zone);
+      return toTimestamp(`${day}T00:00`, zone);
     } catch {
-      return momentOf(`${day}T01:00`, zone);
+      return toTimestamp(`${day}T01:00`, zone);
     }
   };
   return {
@@ -46,8 +56,8 @@ export function withDays({ from, until, ...rest }, zone) {
 /** @param {Page} page */
 export async function open(page) {
   const { signal, params, may } = page;
-  const asked = { ...withDays(params, ownZone), currency: params.price_most && params.currency };
-  const found = await get(withQuery("/v1/catalogue", asked), signal);
+  const query = { ...withDays(params, browserZone), currency: params.price_most && params.currency };
+  const found = await get(withQuery("/v1/catalogue", query), signal);
   if (found.total === 0 && Object.keys(params).length === 0) {
     return empty(
       "calendar",
@@ -108,8 +118,8 @@ export async function open(page) {
       found.total
         ? eventList(groups, t("page.catalogue"))
         : empty("search", t("catalogue.none"), null, link(t("filters.clear"), "#/events", "button")),
-      (found.next_page || params.page) && groups.length < found.events.length && quiet(t("catalogue.partial")),
-      found.events_unread > 0 && quiet(t("catalogue.unread", { count: found.events_unread })),
+      (found.next_page || params.page) && groups.length < found.events.length && mutedText(t("catalogue.partial")),
+      found.events_unread > 0 && mutedText(t("catalogue.unread", { count: found.events_unread })),
       found.next_page && bar(link(t("next"), withQuery("#/events", { ...params, page: found.next_page }), "button")),
     ),
   ];

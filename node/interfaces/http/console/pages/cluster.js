@@ -1,9 +1,9 @@
-// The cluster: nodes, groups, who leads and who lags, and the steps of patching a node.
+// The cluster: nodes, groups, leaders and replication lag, and the controls for node maintenance.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
 import { panel } from "../components.js";
-import { bar, button, card, field, h, quiet, refill, select } from "../dom.js";
+import { bar, button, card, field, h, mutedText, refill, select } from "../dom.js";
 import { repeat } from "../live.js";
 import { problemList } from "../problems.js";
 import { table } from "../table.js";
@@ -23,7 +23,7 @@ async function affectedEvents() {
           "details",
           {},
           h("summary", {}, name),
-          !examined && quiet(t("upgrade.unexamined")),
+          !examined && mutedText(t("upgrade.unexamined")),
           h(
             "ul",
             { lang: "en" },
@@ -38,22 +38,34 @@ async function affectedEvents() {
 /** @param {Page} page */
 export async function open(page) {
   const { signal, may } = page;
-  const [nodesPart, groupsPart, upgradePart] = [h("div", { class: "live" }), h("div", { class: "live" }), h("div")];
+  const nodesPart = h("div", { class: "live" });
+  const groupsPart = h("div", { class: "live" });
+  const upgradePart = h("div");
   const manages = may("nodes:manage");
-  const done = () => (notify(t("done")), look().catch(() => {}));
+  const done = () => {
+    notify(t("done"));
+    return refresh().catch(() => {});
+  };
 
-  /** @param {string} verb @param {number} id @param {(key: string) => Promise<unknown>} write */
+  /**
+   * @param {string} verb
+   * @param {number} id
+   * @param {(key: string) => Promise<unknown>} write
+   */
   const confirmed = (verb, id, write) =>
     button(t(`node.${verb}`), () =>
-      ask(
+      formDialog(
         `${t(`node.${verb}`)} ${id}`,
-        quiet(t(`node.${verb}.hint`)),
+        mutedText(t(`node.${verb}.hint`)),
         (_, key) => write(key).then(done),
         submit(`${t(`node.${verb}`)} ${id}`, "danger"),
       ),
     );
 
-  /** @param {Api["NodeView"]} node @param {boolean} isSilent */
+  /**
+   * @param {Api["NodeView"]} node
+   * @param {boolean} isSilent
+   */
   const nodeRow = ({ node_id, http_address, state, groups, leads, lost_folder, knows_log_level }, isSilent) => [
     String(node_id),
     http_address,
@@ -80,16 +92,16 @@ export async function open(page) {
   /** @param {Api["GroupView"]} group */
   function groupRow({ group_id, leader, term, voters, sales, members }) {
     const others = voters.filter((voter) => voter !== leader).map((voter) => [voter, voter]);
-    const handOver = () =>
-      ask(t("group.transfer"), field(t("node"), select({ name: "to" }, others)), ({ to }, key) =>
+    const transferLeadership = () =>
+      formDialog(t("group.transfer"), field(t("node"), select({ name: "to" }, others)), ({ to }, key) =>
         send("POST", `/v1/groups/${group_id}/transfer`, { to: Number(to) }, key).then(done),
       );
     const replicas = members.map(({ node_id, state, lag, digest }) => {
-      const isTroubled = state === "stopped" || digest === "differs" || digest === "disputed";
+      const isUnhealthy = state === "stopped" || digest === "differs" || digest === "disputed";
       return h(
         "span",
-        { class: `badge ${isTroubled ? "bad" : state === "leader" ? "open" : ""}` },
-        [node_id, word("member", state), lag && t("group.lag", { count: lag }), isTroubled && digest]
+        { class: `badge ${isUnhealthy ? "bad" : state === "leader" ? "open" : ""}` },
+        [node_id, word("member", state), lag && t("group.lag", { count: lag }), isUnhealthy && digest]
           .filter(Boolean)
           .join(" · "),
       );
@@ -100,11 +112,11 @@ export async function open(page) {
       number(term),
       number(sales),
       h("span", { class: "badges" }, replicas),
-      manages && others.length > 0 && button(t("group.transfer"), handOver),
+      manages && others.length > 0 && button(t("group.transfer"), transferLeadership),
     ];
   }
 
-  async function look() {
+  async function refresh() {
     const [{ nodes, log_level }, { groups, silent_nodes = [] }] = await Promise.all([
       get("/v1/nodes", signal),
       get("/v1/groups", signal),
@@ -133,9 +145,9 @@ export async function open(page) {
     );
     const isUnfinished = nodes.some((node) => (node.knows_log_level ?? 0) > log_level);
     const finish = async () =>
-      ask(
+      formDialog(
         t("upgrade.finish"),
-        [quiet(t("upgrade.hint")), await affectedEvents()],
+        [mutedText(t("upgrade.hint")), await affectedEvents()],
         (_, key) => send("POST", "/v1/upgrade/finish", undefined, key).then(done),
         submit(t("upgrade.finish"), "danger"),
       );
@@ -144,10 +156,10 @@ export async function open(page) {
       isUnfinished,
       () =>
         isUnfinished &&
-        card(t("upgrade"), quiet(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))),
+        card(t("upgrade"), mutedText(t("upgrade.hint")), manages && bar(action(t("upgrade.finish"), finish))),
     );
   }
-  await repeat(signal, 2000, look);
+  await repeat(signal, 2000, refresh);
   return [
     await problemList(page, true),
     upgradePart,

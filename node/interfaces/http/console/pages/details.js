@@ -1,24 +1,30 @@
-// An event's details: what the catalogue shows of it, its rules and quotas, and its end.
+// An event's details: its listing, rules and quotas, and postponing, cancelling or deleting it.
 
 import { get, send, stepKey } from "../api.js";
-import { action, ask, form, notify, partly, submit, tell } from "../ask.js";
+import { action, form, formDialog, notify, rethrowPartial, showMessage, submit } from "../ask.js";
 import { panel } from "../components.js";
 import { copy, organiserField, zoneField } from "../create.js";
-import { bar, button, check, field, h, input, link, quiet } from "../dom.js";
+import { bar, button, check, field, h, input, link, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { uploadPicture } from "../picture.js";
 import { leaveTestMode } from "../setup/test-mode.js";
-import { clockAt, dated, detail, language, momentOf, money, t } from "../text.js";
+import { detail, language, money, nameWithDate, t, toLocalTime, toTimestamp } from "../text.js";
 
 const TIMES = /** @type {const} */ (["starts_at", "ends_at"]);
 
-/** A group of fields that can be there several times. Their names end in the group's number.
- * @template T @param {T[]} known @param {T} blank @param {string} add @param {(one: T, at: number) => Child} fields */
-function several(known, blank, add, fields) {
+/**
+ * Returns a repeatable group of fields. Their names end in the group's number.
+ * @template T
+ * @param {T[]} known
+ * @param {T} blank
+ * @param {string} add
+ * @param {(one: T, at: number) => Child} fields
+ */
+function repeatable(known, blank, add, fields) {
   const groups = h(
     "div",
     { class: "stack" },
-    known.map((one, at) => h("div", { class: "item form" }, fields(one, at))),
+    known.map((one, index) => h("div", { class: "item form" }, fields(one, index))),
   );
   return [
     groups,
@@ -30,13 +36,20 @@ function several(known, blank, add, fields) {
   ];
 }
 
-/** Returns the numbers of the groups whose field of this name is filled. @param {Record<string, string>} given @param {string} name */
-const filled = (given, name) =>
-  Object.keys(given)
-    .filter((key) => key.startsWith(`${name}-`) && given[key].trim())
+/**
+ * Returns the numbers of the groups whose field of this name is filled.
+ * @param {Record<string, string>} formData
+ * @param {string} name
+ */
+const filled = (formData, name) =>
+  Object.keys(formData)
+    .filter((key) => key.startsWith(`${name}-`) && formData[key].trim())
     .map((key) => key.slice(name.length + 1));
 
-/** Reads lines such as `Stalls = Parkett`. @param {string} text */
+/**
+ * Reads lines such as `Stalls = Parkett`.
+ * @param {string} text
+ */
 function readNames(text) {
   const pairs = text
     .split("\n")
@@ -46,7 +59,11 @@ function readNames(text) {
   return Object.fromEntries(pairs);
 }
 
-/** @param {Page} page @param {Child} fields @param {import("../ask.js").Submit} write */
+/**
+ * @param {Page} page
+ * @param {Child} fields
+ * @param {import("../ask.js").Submit} write
+ */
 function editable({ may, reload, guard }, fields, write) {
   let isChanged = false;
   guard(() => isChanged);
@@ -54,8 +71,8 @@ function editable({ may, reload, guard }, fields, write) {
   return form(
     h("fieldset", { class: "form", disabled: !manages, oninput: () => (isChanged = true) }, fields),
     manages && submit(t("save")),
-    async (...given) => {
-      await write(...given);
+    async (...args) => {
+      await write(...args);
       notify(t("saved"));
       reload();
     },
@@ -68,9 +85,12 @@ function listingCard(page) {
   /** @param {typeof TIMES[number]} name */
   const clock = (name) => {
     const at = event[name];
-    return at ? clockAt(at, zone) : "";
+    return at ? toLocalTime(at, zone) : "";
   };
-  /** @param {typeof TIMES[number]} name @param {string} label */
+  /**
+   * @param {typeof TIMES[number]} name
+   * @param {string} label
+   */
   const time = (name, label) => input(label, name, { type: "datetime-local", value: clock(name) });
   const texts = Object.entries(listing.texts).map(([tag, text]) => ({ tag, ...text }));
   const fields = [
@@ -81,7 +101,7 @@ function listingCard(page) {
       input(t("event.kind"), "kind", { value: listing.kind }),
     ),
     organiserField(page.session, event.organiser),
-    event.orders > 0 && quiet(t("details.start.hint")),
+    event.orders > 0 && mutedText(t("details.start.hint")),
     h("div", { class: "pair" }, time("starts_at", t("event.start")), time("ends_at", t("event.end"))),
     zoneField(zone),
     h("h3", {}, t("details.where")),
@@ -94,7 +114,7 @@ function listingCard(page) {
     input(t("event.address"), "address", { maxlength: 200, value: event.address }),
     event.orders > 0 && check(t("details.correction"), "correction", false),
     h("h3", {}, t("details.texts")),
-    several(
+    repeatable(
       texts,
       { tag: texts.length ? "" : language, title: "", description: "", names: {} },
       t("details.text"),
@@ -129,7 +149,7 @@ function listingCard(page) {
       { type: "file", accept: "image/*", multiple: true },
       t("details.picture.hint"),
     ),
-    several(
+    repeatable(
       listing.media,
       { url: "", upload: "", video: false, language: "", caption: "" },
       t("details.medium"),
@@ -153,39 +173,40 @@ function listingCard(page) {
   ];
   return panel(
     { title: t("details.listing"), icon: "shop", hint: t("details.listing.hint") },
-    editable(page, fields, async (given, key, element) => {
-      const { kind, city } = given;
+    editable(page, fields, async (formData, key, element) => {
+      const { kind, city } = formData;
       /** @type {Record<string, string>} */
       const changes = {};
       for (const name of /** @type {const} */ (["name", "venue", "address", "organiser"])) {
-        if (name in given && given[name] !== (event[name] ?? "")) changes[name] = given[name];
+        if (name in formData && formData[name] !== (event[name] ?? "")) changes[name] = formData[name];
       }
       // Choosing the right zone must not move an event that has buyers.
-      const keepsClocks = given.zone !== zone && !event.orders;
+      const keepsLocalTimes = formData.zone !== zone && !event.orders;
       for (const name of TIMES) {
-        if (given[name] !== clock(name) || (keepsClocks && given[name]))
-          changes[name] = given[name] && momentOf(given[name], given.zone);
+        if (formData[name] !== clock(name) || (keepsLocalTimes && formData[name])) {
+          changes[name] = formData[name] && toTimestamp(formData[name], formData.zone);
+        }
       }
-      const tags = filled(given, "tag");
-      if (new Set(tags.map((at) => given[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
+      const tags = filled(formData, "tag");
+      if (new Set(tags.map((at) => formData[`tag-${at}`])).size < tags.length) throw new Error(t("details.twice"));
       const texts = Object.fromEntries(
         tags.map((at) => [
-          given[`tag-${at}`],
+          formData[`tag-${at}`],
           {
-            title: given[`title-${at}`],
-            description: given[`description-${at}`],
-            names: readNames(given[`names-${at}`]),
+            title: formData[`title-${at}`],
+            description: formData[`description-${at}`],
+            names: readNames(formData[`names-${at}`]),
           },
         ]),
       );
-      const media = filled(given, "url").map((at) => {
+      const media = filled(formData, "url").map((at) => {
         const upload = listing.media[Number(at)]?.upload;
         return {
           upload,
-          url: upload ? "" : given[`url-${at}`],
-          caption: given[`caption-${at}`],
-          language: given[`language-${at}`],
-          video: Boolean(given[`video-${at}`]),
+          url: upload ? "" : formData[`url-${at}`],
+          caption: formData[`caption-${at}`],
+          language: formData[`language-${at}`],
+          video: Boolean(formData[`video-${at}`]),
         };
       });
       for (const file of /** @type {HTMLInputElement} */ (element.elements.namedItem("pictures")).files ?? []) {
@@ -200,26 +221,27 @@ function listingCard(page) {
       await send(
         "PUT",
         `${path}/listing`,
-        { kind, city, zone: given.zone, texts, media, draft: !given.published },
+        { kind, city, zone: formData.zone, texts, media, draft: !formData.published },
         key,
       );
       if (!Object.keys(changes).length) return;
       const { warnings } = await send(
         "PATCH",
         path,
-        { ...changes, correction: Boolean(given.correction) },
+        { ...changes, correction: Boolean(formData.correction) },
         stepKey(key, 1),
-      ).catch(partly);
-      if (warnings?.length)
+      ).catch(rethrowPartial);
+      if (warnings?.length) {
         addEventListener(
           "opened",
           () =>
-            tell(
+            showMessage(
               t("saved"),
               warnings.map((warning) => h("p", { class: "sentence" }, detail(warning))),
             ),
           { once: true },
         );
+      }
     }),
   );
 }
@@ -227,7 +249,12 @@ function listingCard(page) {
 /** @param {Page} page */
 function rulesCard(page) {
   const { rules, note = "" } = page.event;
-  /** @param {string} label @param {string} name @param {unknown} value @param {string} [hint] */
+  /**
+   * @param {string} label
+   * @param {string} name
+   * @param {unknown} value
+   * @param {string} [hint]
+   */
   const count = (label, name, value, hint) => input(t(label), name, { type: "number", min: 0, value }, hint && t(hint));
   // Two decimals are enough for any number of seconds to be saved unchanged.
   const hold = input(t("rules.hold"), "hold", {
@@ -238,7 +265,7 @@ function rulesCard(page) {
   });
   const fields = [
     h("div", { class: "pair" }, hold, count("rules.limit", "limit", rules.buyer_limit, "rules.limit.hint")),
-    several(
+    repeatable(
       /** @type {Partial<Api["Channel"]>[]} */ (rules.channels),
       {},
       t("rules.channel"),
@@ -255,29 +282,30 @@ function rulesCard(page) {
   ];
   return panel(
     { title: t("rules"), icon: "settings" },
-    editable(page, fields, async (given, key) => {
-      const channels = filled(given, "channel").map((at) => ({
+    editable(page, fields, async (formData, key) => {
+      const channels = filled(formData, "channel").map((at) => ({
         ...rules.channels[Number(at)],
-        channel: Number(given[`channel-${at}`]),
-        floor: Number(given[`floor-${at}`]),
-        cap: given[`cap-${at}`] ? Number(given[`cap-${at}`]) : null,
+        channel: Number(formData[`channel-${at}`]),
+        floor: Number(formData[`floor-${at}`]),
+        cap: formData[`cap-${at}`] ? Number(formData[`cap-${at}`]) : null,
       }));
       await send(
         "PUT",
         `${page.path}/rules`,
-        { ...rules, hold_ttl_s: Math.round(Number(given.hold) * 60), buyer_limit: Number(given.limit), channels },
+        { ...rules, hold_ttl_s: Math.round(Number(formData.hold) * 60), buyer_limit: Number(formData.limit), channels },
         key,
       );
-      if (given.note !== note)
-        await send("PUT", `${page.path}/note`, { note: given.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(
-          partly,
+      if (formData.note !== note) {
+        await send("PUT", `${page.path}/note`, { note: formData.note.replaceAll("\r", "") }, stepKey(key, 1)).catch(
+          rethrowPartial,
         );
+      }
     }),
   );
 }
 
 /** @param {Page} page */
-async function fateCard(page) {
+async function manageCard(page) {
   const { path, event, may, signal } = page;
   const { fate, orders_to_go, refunds_under_way, unpaid_refunds, unpaid_vouchers } = await get(
     `${path}/returns`,
@@ -292,11 +320,11 @@ async function fateCard(page) {
     const sum = currency
       ? `, ${money(Number(whole + part), { currency: String(currency), decimals: part.length })}`
       : "";
-    ask(
+    formDialog(
       t("fate.cancel"),
       [
-        h("p", {}, dated(event.name, event.starts_at_local)),
-        quiet(t("fate.cancel.hint")),
+        h("p", {}, nameWithDate(event.name, event.starts_at_local)),
+        mutedText(t("fate.cancel.hint")),
         input(t("fate.cancel.name"), "name", { required: true }, event.name),
       ],
       ({ name }, key) => send("POST", `${path}/cancel`, { name }, key).then(page.reload),
@@ -308,18 +336,18 @@ async function fateCard(page) {
       input(t(`fate.postpone.${name}`), name, { type: "datetime-local", required: true }, page.zone),
     );
   const postpone = () =>
-    ask(t("fate.postpone"), times(), ({ start, until }, key) =>
+    formDialog(t("fate.postpone"), times(), ({ start, until }, key) =>
       send(
         "POST",
         `${path}/postpone`,
-        { starts_at: momentOf(start, page.zone), answer_until: momentOf(until, page.zone) },
+        { starts_at: toTimestamp(start, page.zone), answer_until: toTimestamp(until, page.zone) },
         key,
       ).then(page.reload),
     );
   const remove = () =>
-    ask(
+    formDialog(
       t("fate.delete"),
-      [h("p", {}, dated(event.name, event.starts_at_local)), quiet(t("fate.delete.hint"))],
+      [h("p", {}, nameWithDate(event.name, event.starts_at_local)), mutedText(t("fate.delete.hint"))],
       (_, key) => send("DELETE", path, undefined, key).then(() => (location.hash = "#/events")),
       submit(t("fate.delete"), "danger"),
     );
@@ -344,12 +372,12 @@ async function fateCard(page) {
         button(
           [icon("trash"), t("fate.delete")],
           ["open", "paused"].includes(event.phase)
-            ? () => tell(t("fate.delete"), quiet(t("fate.delete.selling")))
+            ? () => showMessage(t("fate.delete"), mutedText(t("fate.delete.selling")))
             : remove,
           "bad",
         ),
     ),
-    quiet(`${t("column.event_id")} ${event.event_id}`),
+    mutedText(`${t("column.event_id")} ${event.event_id}`),
   );
 }
 
@@ -359,6 +387,6 @@ export async function open(page) {
     "div",
     { class: "split" },
     listingCard(page),
-    h("div", { class: "stack" }, await fateCard(page), rulesCard(page)),
+    h("div", { class: "stack" }, await manageCard(page), rulesCard(page)),
   );
 }

@@ -2,9 +2,9 @@
 
 import { get, withQuery } from "../api.js";
 import { callout, empty } from "../components.js";
-import { bar, card, h, link, quiet } from "../dom.js";
+import { bar, card, h, link, mutedText } from "../dom.js";
 import { table } from "../table.js";
-import { moment, t } from "../text.js";
+import { t, timeElement } from "../text.js";
 
 /** @param {Page} page */
 export async function open({ path, href, params, signal, zone, may }) {
@@ -17,7 +17,7 @@ export async function open({ path, href, params, signal, zone, may }) {
     return [
       h("a", { href: address, target: "_blank" }, subject),
       order_id ? link(to, `${href}/orders/${order_id}`) : to,
-      moment(at, zone),
+      timeElement(at, zone),
       bar(
         attachments.map((attachment) =>
           h("a", { href: withQuery(address, { attachment }), download: attachment }, attachment),
@@ -37,7 +37,7 @@ export async function open({ path, href, params, signal, zone, may }) {
     card(
       null,
       rows.length
-        ? [quiet(t("emails.hint")), table(t("page.emails"), headings, rows)]
+        ? [mutedText(t("emails.hint")), table(t("page.emails"), headings, rows)]
         : empty("mail", t("emails.none"), t("emails.none.hint")),
       before ? link(t("emails.older"), withQuery(`${href}/emails`, { before })) : null,
     ),

@@ -1,42 +1,44 @@
-// The Check-in page: the form, the people inside, the paired phones, the entries so far and the conflicts of offline scans.
+// The Check-in page: the form, the people inside, the paired phones, the entries so far and the conflicts of offline
+// scans.
 
 import { get, send } from "../api.js";
-import { ask, notify, submit } from "../ask.js";
+import { formDialog, notify, submit } from "../ask.js";
 import { checkInForm } from "../check-in.js";
 import { empty, panel, stats } from "../components.js";
 import { button, card, fill, h, refill } from "../dom.js";
 import { repeat } from "../live.js";
 import { phones } from "../pairing.js";
 import { exportLinks, reportTable, table } from "../table.js";
-import { moment, number, percent, t, word } from "../text.js";
+import { number, percent, t, timeElement, word } from "../text.js";
 
 /** @param {Page} page */
 export async function open(page) {
   const { path, signal, zone } = page;
-  const [counts, entries] = [h("div", { class: "live" }), h("div", { class: "stack live" })];
+  const counts = h("div", { class: "live" });
+  const entries = h("div", { class: "stack live" });
   /** @type {string[]} */
   let doors = [];
-  let restsUntil = 0;
+  let nextPollAt = 0;
   /** The node counts every ticket that is inside, so a large crowd is counted less often. */
-  const poll = async () => Date.now() >= restsUntil && look();
+  const poll = async () => Date.now() >= nextPollAt && refresh();
 
   const checkOut = () =>
-    ask(
+    formDialog(
       t("checkin.all"),
       h("p", {}, t("checkin.all.hint")),
       async (_, key) => {
         const { checked_out } = await send("POST", `${path}/gate/check-out`, undefined, key);
         notify(t("checkin.all.done", { people: number(checked_out) }));
-        await look().catch(() => {});
+        await refresh().catch(() => {});
       },
       submit(t("checkin.all"), "danger"),
     );
 
-  async function look() {
+  async function refresh() {
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;
-    restsUntil = Date.now() + Math.max(0, inside - 2000);
+    nextPollAt = Date.now() + Math.max(0, inside - 2000);
     fill(
       counts,
       stats([
@@ -48,7 +50,7 @@ export async function open(page) {
     );
     const rows = conflicts
       .slice(0, 200)
-      .map((one) => [one.ticket, word("gate", one.reason), one.gate, moment(one.at, zone), one.earlier_gate]);
+      .map((one) => [one.ticket, word("gate", one.reason), one.gate, timeElement(one.at, zone), one.earlier_gate]);
     refill(entries, [areas, report.rows, conflicts], () => [
       inside > 0 &&
         panel(

@@ -3,9 +3,9 @@
 /** @import { Draft } from "../hall/drafts.js" */
 /** @import { Plan } from "../hall/from-plan.js" */
 import { get, newKey, send, withQuery } from "../api.js";
-import { ask, problemBox, submit, tell } from "../ask.js";
+import { formDialog, problemBox, showMessage, submit } from "../ask.js";
 import { badge, callout, empty, iconButton, panel } from "../components.js";
-import { bar, button, fill, h, input, link, quiet } from "../dom.js";
+import { bar, button, fill, h, input, link, mutedText } from "../dom.js";
 import { capacity } from "../hall/describe.js";
 import { Drafts } from "../hall/drafts.js";
 import { editor } from "../hall/editor.js";
@@ -21,7 +21,10 @@ import { hallPreview } from "../seat-map.js";
 import { soleOrganiser } from "../setup/organiser.js";
 import { detail, t } from "../text.js";
 
-/** @type {{hall: Draft, warnings: string[]} | undefined} An import on its way to the editor. It may be too large for a draft. */
+/**
+ * @type {{hall: Draft, warnings: string[]} | undefined} An import on its way to the editor. It may be too large for a
+ *   draft.
+ */
 let imported;
 
 /** @param {string} name */
@@ -37,7 +40,10 @@ export function open(page) {
   return id === "new" ? starts(page) : edit(page, id);
 }
 
-/** @param {Page} page @param {string} id */
+/**
+ * @param {Page} page
+ * @param {string} id
+ */
 async function edit(page, id) {
   const organiser = await soleOrganiser(page.session, page.signal);
   if (imported?.hall.id === id) {
@@ -54,8 +60,9 @@ async function edit(page, id) {
   const draft = new Drafts(page.session).get(id);
   const hall = await loadHall(id, page.signal).catch((error) => {
     if (error.reason !== "UNKNOWN_HALL") throw error;
-    if (Object.hasOwn(TEMPLATES, page.params.template))
+    if (Object.hasOwn(TEMPLATES, page.params.template)) {
       return { id, version: 0, organiser, drawing: template(page.params.template) };
+    }
     return draft ?? Promise.reject(error);
   });
   return editor(page, draft ?? hall, { base: hall === draft ? undefined : hall.drawing, isRestored: Boolean(draft) });
@@ -64,7 +71,10 @@ async function edit(page, id) {
 /** @param {Page} page */
 function starts({ heading, params: { then }, signal }) {
   heading({ title: t("hall.new"), subtitle: t("hall.new.hint"), back: [t("page.halls"), "#/halls"] });
-  /** @param {unknown} converted A plan that the node has validated. @param {string[]} warnings */
+  /**
+   * @param {unknown} converted A plan that the node has validated.
+   * @param {string[]} warnings
+   */
   function openPlan(converted, warnings = []) {
     const plan = /** @type {Plan} */ (converted);
     if (signal.aborted) return;
@@ -72,7 +82,8 @@ function starts({ heading, params: { then }, signal }) {
     imported = { hall: { id: newKey(), version: 0, organiser: "", drawing }, warnings };
     location.hash = withQuery(`#/halls/${imported.hall.id}`, { then });
   }
-  const [chooser, outcome] = [h("input", { type: "file", accept: ".json,.toml", hidden: true }), h("div")];
+  const chooser = h("input", { type: "file", accept: ".json,.toml", hidden: true });
+  const outcome = h("div");
   const choose = button([icon("file"), t("hall.import.plan")], () => chooser.click());
   chooser.onchange = async () => {
     const file = chooser.files?.[0];
@@ -81,7 +92,8 @@ function starts({ heading, params: { then }, signal }) {
     await send("POST", withQuery("/v1/plans/convert", { name: file.name.replace(/\.\w+$/, "") }), file)
       .then(({ plan, warnings }) => openPlan(plan, warnings))
       .catch((error) => fill(outcome, problemBox(error, null)));
-    [choose.ariaBusy, chooser.value] = [null, ""];
+    choose.ariaBusy = null;
+    chooser.value = "";
   };
   const cards = Object.keys(TEMPLATES).map((name) => {
     const drawing = template(name);
@@ -108,12 +120,17 @@ function starts({ heading, params: { then }, signal }) {
   ];
 }
 
-/** @param {Page} page @param {Api["HallSummary"] | undefined} saved @param {Draft | undefined} draft */
+/**
+ * @param {Page} page
+ * @param {Api["HallSummary"] | undefined} saved
+ * @param {Draft | undefined} draft
+ */
 function hallCard({ session, signal, reload }, saved, draft) {
-  const [id, name] = [saved?.hall_id ?? draft?.id ?? "", saved?.name ?? draft?.drawing.name ?? ""];
+  const id = saved?.hall_id ?? draft?.id ?? "";
+  const name = saved?.name ?? draft?.drawing.name ?? "";
   const load = async () => (saved || !draft ? loadHall(id, signal) : draft);
   const preview = async () =>
-    tell(
+    showMessage(
       name,
       h(
         "div",
@@ -122,24 +139,25 @@ function hallCard({ session, signal, reload }, saved, draft) {
       ),
     );
   const copy = () =>
-    ask(
+    formDialog(
       t("hall.duplicate"),
       input(t("hall.name"), "name", { required: true, maxlength: NAME_MAX, value: t("hall.copy", { name }) }),
-      async (given, key) => {
+      async (formData, key) => {
         const { organiser, drawing } = await load();
-        await storeHall({ id: key, version: 0, organiser, drawing: { ...drawing, name: given.name } });
+        await storeHall({ id: key, version: 0, organiser, drawing: { ...drawing, name: formData.name } });
         await reload();
       },
     );
   const remove = () =>
-    ask(
+    formDialog(
       t("hall.delete", { name }),
-      quiet(t("hall.delete.hint")),
+      mutedText(t("hall.delete.hint")),
       async (_, key) => {
-        if (saved)
+        if (saved) {
           await send("DELETE", hallPath(id), undefined, key).catch(
             (error) => error.reason === "UNKNOWN_HALL" || Promise.reject(error),
           );
+        }
         new Drafts(session).discard(id);
         await reload();
       },

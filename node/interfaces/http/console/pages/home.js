@@ -4,19 +4,19 @@ import { get } from "../api.js";
 import { problemBox } from "../ask.js";
 import { empty, panel } from "../components.js";
 import { starts } from "../create.js";
-import { h, link, quiet, refill, svg } from "../dom.js";
+import { h, link, mutedText, refill, svg } from "../dom.js";
 import { bySeries, eventList } from "../event-list.js";
 import { icon } from "../icons.js";
 import { repeat } from "../live.js";
 import { problemList } from "../problems.js";
 import { revenue } from "../revenue.js";
-import { dated, t } from "../text.js";
+import { nameWithDate, t } from "../text.js";
 import { newEventLink } from "./catalogue.js";
 
 const ROWS_MAX = 6;
 
-/** @type {Record<string, string>} The page on which each kind of matter is dealt with. */
-const DEALT_WITH = {
+/** @type {Record<string, string>} The page that resolves each kind of issue. */
+const ISSUE_PAGES = {
   unmatched_money: "/payments",
   refunds_owed: "/payments",
   unpaid_debts: "/reports?report=settlement",
@@ -27,7 +27,11 @@ const DEALT_WITH = {
 
 /** @param {Api["Attention"]} attention */
 function matters({ matters, matters_in_all, events_elsewhere }) {
-  /** @param {string} what @param {string} where @param {string} href */
+  /**
+   * @param {string} what
+   * @param {string} where
+   * @param {string} href
+   */
   const item = (what, where, href) =>
     h(
       "li",
@@ -35,16 +39,20 @@ function matters({ matters, matters_in_all, events_elsewhere }) {
       link([icon("alert"), h("span", { class: "grow" }, h("b", {}, what), h("small", {}, where)), icon("right")], href),
     );
   const items = matters.map(({ what, count, event_id, name, starts_at }) =>
-    item(t(`matter.${what}`, { count }), dated(name, starts_at), `#/events/${event_id}${DEALT_WITH[what] ?? ""}`),
+    item(
+      t(`matter.${what}`, { count }),
+      nameWithDate(name, starts_at),
+      `#/events/${event_id}${ISSUE_PAGES[what] ?? ""}`,
+    ),
   );
   return [
     items.length > 0 &&
       panel(
         { title: t("home.attention") },
         h("ul", { class: "matters" }, items),
-        matters_in_all > matters.length && quiet(t("first.of", { shown: matters.length, all: matters_in_all })),
+        matters_in_all > matters.length && mutedText(t("first.of", { shown: matters.length, all: matters_in_all })),
       ),
-    events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
+    events_elsewhere > 0 && mutedText(t("elsewhere", { count: events_elsewhere })),
   ];
 }
 
@@ -96,7 +104,10 @@ function welcome() {
   ];
 }
 
-/** @param {string} order @param {Api["CataloguePage"]} found */
+/**
+ * @param {string} order
+ * @param {Api["CataloguePage"]} found
+ */
 function salesPanel(order, { events, total }) {
   const title = t(`order.${order}`);
   return (
@@ -116,15 +127,14 @@ function salesPanel(order, { events, total }) {
 export async function open(page) {
   const { signal, may } = page;
   const [{ total }, problems] = await Promise.all([get("/v1/catalogue?page_size=1", signal), problemList(page, false)]);
-  if (total === 0)
+  if (total === 0) {
     return [problems, may("events:manage") ? welcome() : empty("calendar", t("home.none"), t("home.none.staff"))];
-  const [attention, sales, calm] = [
-    h("div", { class: "stack live" }),
-    h("div", { class: "stack live" }),
-    h("span", { class: "live" }),
-  ];
+  }
+  const attention = h("div", { class: "stack live" });
+  const sales = h("div", { class: "stack live" });
+  const allClear = h("span", { class: "live" });
   const door = may("tickets:check") && !may("counter:sell") && link(t("pairing.open"), "/gate", "button primary");
-  page.heading({ subtitle: calm, actions: door || newEventLink(page) });
+  page.heading({ subtitle: allClear, actions: door || newEventLink(page) });
   const watching = repeat(signal, 4000, async () => {
     const [hot, upcoming] = await Promise.all(
       ["hot", "upcoming"].map((order) => get(`/v1/catalogue?order=${order}`, signal)),
@@ -132,7 +142,7 @@ export async function open(page) {
     const found = await get("/v1/attention", signal);
     refill(attention, found, () => matters(found));
     refill(
-      calm,
+      allClear,
       found,
       () =>
         !attention.firstChild &&

@@ -1,7 +1,7 @@
 // The spreadsheets that an event can import.
 
 import { panel } from "../components.js";
-import { h, quiet } from "../dom.js";
+import { h, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { importDialog } from "../imports/dialog.js";
 import { t } from "../text.js";
@@ -37,6 +37,6 @@ export function open(page) {
         h("div", { class: "import-kinds" }, kinds.map(tile)),
       ),
     ),
-    quiet(t("import.promise")),
+    mutedText(t("import.promise")),
   ];
 }

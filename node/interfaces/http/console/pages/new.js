@@ -4,13 +4,13 @@ import { get, send, withQuery } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
 import { choices, empty, panel } from "../components.js";
 import { sampleButton, setUp, zoneField } from "../create.js";
-import { field, fill, h, input, quiet, select, values } from "../dom.js";
+import { field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
 import { hallPreview } from "../seat-map.js";
 import { dateFields } from "../setup/date-fields.js";
 import { organisers, rememberOrganiser } from "../setup/organiser.js";
 import { addDates } from "../setup/performances.js";
-import { momentOf, ownZone, t } from "../text.js";
+import { browserZone, t, toTimestamp } from "../text.js";
 
 const KINDS = ["theatre", "concert", "musical", "opera", "dance", "comedy", "family", "cinema", "talk", "sport"];
 /** Keeps the form's values until the event is created, for example while its user draws a hall. */
@@ -18,13 +18,19 @@ const DRAFT = "onsale-new-event";
 
 /** @param {number} capacity */
 function standingPlan(capacity) {
-  const [name, position, size] = [t("new.standing.area"), { x: 0, y: 0 }, { width: 600, height: 400 }];
+  const name = t("new.standing.area");
+  const position = { x: 0, y: 0 };
+  const size = { width: 600, height: 400 };
   const text = { position: { x: 300, y: 200 }, text: `${name} [standing ${capacity}: ${name}]` };
   const area = { shape: "rectangle", rectangle: size, rotation: 0, position, text };
   return { name, size, categories: [{ name, color: "#2f5fd0" }], zones: [{ name, position, rows: [], areas: [area] }] };
 }
 
-/** @param {Record<string, string>} given @param {string[]} starts @param {string} key */
+/**
+ * @param {Record<string, string>} given
+ * @param {string[]} starts
+ * @param {string} key
+ */
 async function create(
   { name, kind, organiser, venue, address, zone, seating, hall, capacity, mode, hours },
   [first, ...others],
@@ -38,7 +44,7 @@ async function create(
     venue,
     address,
     time_zone: zone,
-    starts_at: momentOf(first, zone),
+    starts_at: toTimestamp(first, zone),
     test_mode: mode === "test",
   };
   const ends_at = new Date(Date.parse(about.starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString();
@@ -57,7 +63,10 @@ async function create(
   dispatchEvent(new Event("branding"));
 }
 
-/** @param {HTMLFormElement} element @param {Record<string, string>} saved */
+/**
+ * @param {HTMLFormElement} element
+ * @param {Record<string, string>} saved
+ */
 function restore(element, saved) {
   for (const control of /** @type {NodeListOf<HTMLInputElement>} */ (element.querySelectorAll("[name]"))) {
     if (!(control.name in saved)) continue;
@@ -100,7 +109,9 @@ export async function open({ session, signal, params, heading }) {
       t("new.hall.option", { name, count: seats + standing }),
     ]),
   );
-  const [dates, preview, confirm] = [dateFields(), h("div", { class: "setup-hall" }), submit("")];
+  const dates = dateFields();
+  const preview = h("div", { class: "setup-hall" });
+  const confirm = submit("");
   const seated = h(
     "fieldset",
     { class: "form" },
@@ -118,7 +129,11 @@ export async function open({ session, signal, params, heading }) {
       t("new.capacity.hint"),
     ),
   );
-  /** @param {string} name @param {string[][]} options Value and icon. @param {string} [chosen] */
+  /**
+   * @param {string} name
+   * @param {string[][]} options Value and icon.
+   * @param {string} [chosen]
+   */
   const cards = (name, options, chosen) =>
     choices(
       t(`new.${name}`),
@@ -199,12 +214,12 @@ export async function open({ session, signal, params, heading }) {
             { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true },
             t("new.hours.hint"),
           ),
-          zoneField(last?.time_zone?.includes("/") ? last.time_zone : ownZone),
+          zoneField(last?.time_zone?.includes("/") ? last.time_zone : browserZone),
         ),
       ),
     ],
-    [confirm, quiet(t("new.next"))],
-    (given, key) => create(given, dates.checked(given.zone), key),
+    [confirm, mutedText(t("new.next"))],
+    (formData, key) => create(formData, dates.checked(formData.zone), key),
   );
 
   // Scrolling through the form must not zoom the map.
@@ -224,7 +239,10 @@ export async function open({ session, signal, params, heading }) {
     ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),
     ...(params.hall && { hall: params.hall, seating: "hall" }),
   });
-  element.addEventListener("input", () => (update(), keepDraft()));
+  element.addEventListener("input", () => {
+    update();
+    keepDraft();
+  });
   dates.update();
   update();
   await showHall();

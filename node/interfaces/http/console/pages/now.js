@@ -1,18 +1,18 @@
-// An event as it sells now: counts, the live map by state, price, channel or time of sale, and curves.
+// An event's live overview: counts, the live map by state, price, channel or time of sale, and charts.
 
 import { get, getUnless, now, send, withQuery } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
 import { panel, stats } from "../components.js";
 import { rehearse } from "../create.js";
-import { curve } from "../curve.js";
-import { bar, button, card, field, figures, fill, h, link, quiet, refill, select } from "../dom.js";
+import { lineChart } from "../curve.js";
+import { bar, button, card, field, figures, fill, h, link, mutedText, refill, select } from "../dom.js";
 import { SOLD, STATES } from "../hall.js";
 import { blocking, houseSeats } from "../house-seats.js";
 import { icon } from "../icons.js";
 import { repeat } from "../live.js";
 import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
 import { records } from "../table.js";
-import { decimal, duration, moment, number, t, time } from "../text.js";
+import { decimal, duration, number, t, time, timeElement } from "../text.js";
 
 /** The revenue report reads all orders, so it is not live. */
 const REVENUE_MS = 15000;
@@ -22,21 +22,31 @@ const HEAT = ["#c81d25", "#e8702a", "#d9a400", "#35a37f", "#3b7dd8"];
 
 /** @typedef {import("../seat-map.js").SeatMap} SeatMap */
 
-/** Returns the colours of a way to look at the hall, and what they mean.
- * @param {string} by @param {SeatMap} map @param {Api["SeatSales"]} sales @returns {[Seating.Colouring | null, import("../seat-map.js").LegendEntry[]]} */
+/**
+ * Returns the seat colours and the legend for one view of the map.
+ * @param {string} by
+ * @param {SeatMap} map
+ * @param {Api["SeatSales"]} sales
+ * @returns {[Seating.Colouring | null, import("../seat-map.js").LegendEntry[]]}
+ */
 function colouring(by, { hall }, { runs }) {
-  /** @param {string[]} colours @param {string[]} names @param {(seat: number) => number} of Less than 0 is the rest. @param {string} rest
-   * @returns {ReturnType<typeof colouring>} */
-  const made = (colours, names, of, rest) => [
+  /**
+   * @param {string[]} colours
+   * @param {string[]} names
+   * @param {(seat: number) => number} of Less than 0 is the rest.
+   * @param {string} rest
+   * @returns {ReturnType<typeof colouring>}
+   */
+  const withLegend = (colours, names, of, rest) => [
     { colours: [REST, ...colours], of: (seat) => of(seat) + 1 },
-    [...colours, REST].map((colour, at) => [colour, names[at] ?? rest]),
+    [...colours, REST].map((colour, index) => [colour, names[index] ?? rest]),
   ];
   if (by === "price") return byPrice(hall);
   if (by === "channel") {
     const channels = [...new Set(runs.map((run) => run[3]))].sort((a, b) => a - b);
     const names = channels.map((channel) => (channel ? `${t("column.channel")} ${channel}` : t("house")));
-    return made(
-      channels.map((_, at) => PALETTE[at % PALETTE.length]),
+    return withLegend(
+      channels.map((_, index) => PALETTE[index % PALETTE.length]),
       names,
       (seat) => channels.indexOf(hall.channel[seat]),
       t("map.unsold"),
@@ -45,12 +55,12 @@ function colouring(by, { hall }, { runs }) {
   if (by === "time") {
     // Fifths of the sales, not of the time: a rush is over in a minute and its tail takes weeks.
     const limits = runs.length
-      ? HEAT.map((_, at) => runs[Math.ceil(((at + 1) * runs.length) / HEAT.length) - 1][4])
+      ? HEAT.map((_, index) => runs[Math.ceil(((index + 1) * runs.length) / HEAT.length) - 1][4])
       : [];
     const names = limits.map((limit) => t("map.within", { time: duration((limit - runs[0][4]) / 1000) }));
     const of = (/** @type {number} */ seat) =>
-      limits.findIndex((limit, at) => hall.soldAt[seat] <= limit || at === HEAT.length - 1);
-    return made(
+      limits.findIndex((limit, index) => hall.soldAt[seat] <= limit || index === HEAT.length - 1);
+    return withLegend(
       HEAT.slice(0, limits.length),
       names,
       (seat) => (hall.state[seat] === SOLD ? of(seat) : -1),
@@ -60,22 +70,32 @@ function colouring(by, { hall }, { runs }) {
   return [null, STATES.map((state) => [state, t(`seat.${state}`)])];
 }
 
-/** @param {Page} page @param {string} phase @param {boolean} hasRoom */
+/**
+ * @param {Page} page
+ * @param {string} phase
+ * @param {boolean} hasRoom
+ */
 function phaseButtons(page, phase, hasRoom) {
   const { may, path, event } = page;
-  /** @param {"pause" | "resume"} verb @param {string} [look] */
-  const at = (verb, look) =>
+  /**
+   * @param {"pause" | "resume"} verb
+   * @param {string} [className]
+   */
+  const at = (verb, className) =>
     action(
       [icon(verb === "pause" ? verb : "play"), t(`sale.${verb}`)],
-      async (key) => (await send("POST", `${path}/${verb}`, undefined, key), notify(t("done"))),
-      look,
+      async (key) => {
+        await send("POST", `${path}/${verb}`, undefined, key);
+        notify(t("done"));
+      },
+      className,
     );
   /** @param {"close" | "reopen"} verb */
   const confirmed = (verb) =>
     button(t(`sale.${verb}`), () =>
-      ask(
+      formDialog(
         t(`sale.${verb}`),
-        quiet(t(`sale.${verb}.hint`)),
+        mutedText(t(`sale.${verb}.hint`)),
         (_, key) => send("POST", `${path}/${verb}`, undefined, key),
         submit(t(`sale.${verb}`), "danger"),
       ),
@@ -96,17 +116,21 @@ function phaseButtons(page, phase, hasRoom) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, signal, zone, may } = page;
-  const [counts, actions, meaning, room] = [h("div", { class: "live" }), bar(), h("div"), h("div", { class: "live" })];
+  const counts = h("div", { class: "live" });
+  const actions = bar();
+  const legendBox = h("div");
+  const room = h("div", { class: "live" });
   const map = await seatMap(page, (seat) => picking?.pick(seat));
   /** @type {ReturnType<typeof blocking> | null} */
   const picking = may("events:manage") && map.hall.size ? blocking(page, map) : null;
 
   let sales = await get(`${path}/seat-sales`, signal);
-  let [event, salesAt] = [page.event, now()];
-  const ways = ["state", "price", "channel", "time"].map((way) => [way, t(`map.by.${way}`)]);
+  let event = page.event;
+  let salesAt = now();
+  const views = ["state", "price", "channel", "time"].map((view) => [view, t(`map.by.${view}`)]);
   const by = select(
     { onchange: () => recolour().catch(() => {}) },
-    ways,
+    views,
     page.params.by ?? (event.phase === "announced" ? "price" : "state"),
   );
   async function recolour() {
@@ -118,7 +142,7 @@ export async function open(page) {
     const [colours, entries] = colouring(by.value, map, sales);
     map.painter.colouring = colours;
     map.painter.repaint();
-    fill(meaning, legend(entries), colours && !sales.is_whole && quiet(t("map.partial")));
+    fill(legendBox, legend(entries), colours && !sales.is_whole && mutedText(t("map.partial")));
   }
 
   let soFar = 0;
@@ -127,13 +151,15 @@ export async function open(page) {
   const waiting = [];
   /** @param {number} at */
   const x = (at) => time(at, zone, now() - (sold[0]?.[0] ?? now()) > 43200000 ? "day" : "clock");
-  const [soldCurve, waitingCurve] = [curve(t("places.sold"), { x }), curve(t("queue.waiting"), { x })];
+  const soldCurve = lineChart(t("places.sold"), { x });
+  const waitingCurve = lineChart(t("queue.waiting"), { x });
   const waitingCard = Object.assign(panel({ title: t("page.queue"), icon: "users" }, room, waitingCurve.element), {
     hidden: true,
   });
   /** @type {Api["Queue"] | null} */
   let queue = event.has_waiting_room ? await getUnless("NO_ROOM", `${path}/queue`, signal) : null;
-  let [revenue, revenueRevision] = ["–", -1];
+  let revenue = "–";
+  let revenueRevision = -1;
 
   async function readRevenue() {
     const { revision } = event;
@@ -164,9 +190,12 @@ export async function open(page) {
   }
   page.follow(["seats", "queue"], {
     ...map.readers,
-    event: (told) => ((event = told), show()),
-    queue(told) {
-      queue = told;
+    event: (update) => {
+      event = update;
+      show();
+    },
+    queue(update) {
+      queue = update;
       waitingCard.hidden = !queue;
       show();
       if (!queue) return;
@@ -177,7 +206,7 @@ export async function open(page) {
           [t("queue.waiting"), number(queue.waiting)],
           [t("queue.released"), number(released)],
         ]),
-        phase === "gathering" && quiet(t("queue.opens"), " ", moment(opens_at, zone)),
+        phase === "gathering" && mutedText(t("queue.opens"), " ", timeElement(opens_at, zone)),
       );
     },
     beat(at) {
@@ -186,8 +215,9 @@ export async function open(page) {
       if (queue && waiting.push([at, queue.waiting]) > 3600) waiting.shift();
       soldCurve.show([{ name: t("places.sold"), points: event.orders ? sold : [] }]);
       if (queue) waitingCurve.show([{ name: t("queue.waiting"), points: waiting }]);
-      if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000)
+      if (["channel", "time"].includes(by.value) && sales.revision < event.revision && at - salesAt > 5000) {
         recolour().catch(() => {});
+      }
     },
   });
   show();
@@ -202,7 +232,7 @@ export async function open(page) {
       { class: "split" },
       card(
         null,
-        h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), meaning),
+        h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), legendBox),
         map.element,
         picking?.element,
       ),

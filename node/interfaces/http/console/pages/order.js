@@ -2,7 +2,7 @@
 
 import { get, withQuery } from "../api.js";
 import { badge, callout, empty, panel } from "../components.js";
-import { bar, h, quiet } from "../dom.js";
+import { bar, h, mutedText } from "../dom.js";
 import { buyer } from "../order/buyer.js";
 import { printButtons } from "../order/print.js";
 import { ticketActions } from "../order/ticket-actions.js";
@@ -10,7 +10,7 @@ import { timeline } from "../order/timeline.js";
 import { orderCharges } from "../payments/charges.js";
 import { refundButtons } from "../refund.js";
 import { STATE_TONES, records, table } from "../table.js";
-import { has, moment, money, seatName, t, word } from "../text.js";
+import { has, money, seatName, t, timeElement, word } from "../text.js";
 import { line, tickets, typeName } from "../tickets.js";
 import { refundOwed } from "../till/widgets.js";
 
@@ -44,22 +44,26 @@ function amounts({ order, tariff }) {
         ([name, minor]) => minor > 0 && h("p", {}, t(`order.${name}`, { amount: amount(minor) })),
       ),
       reference &&
-        quiet(
+        mutedText(
           t("order.payment", {
             reference: word(has(`order.payment.${reference}`) ? "order.payment" : "till.method", reference),
           }),
         ),
-      order.receipts.map(({ destination, text }) => quiet(`${destination}: ${text}`)),
+      order.receipts.map(({ destination, text }) => mutedText(`${destination}: ${text}`)),
     ),
   ];
 }
 
-/** @param {OrderView} view @param {string} places The seats that the order had. */
+/**
+ * @param {OrderView} view
+ * @param {string} places The seats that the order had.
+ */
 async function ticketList(view, places) {
   const { page, path, order, tariff } = view;
   if (!order.tickets.length) return empty("ticket", t("order.empty"), t("order.empty.hint", { places }));
-  if (page.may("counter:sell"))
+  if (page.may("counter:sell")) {
     return tickets(page, tariff, await get(`${path}/tickets`, page.signal), (ticket) => ticketActions(view, ticket));
+  }
   return table(
     t("column.tickets"),
     ["number", "place", "ticket_type", "holder"].map((name) => t(`column.${name}`)),
@@ -94,7 +98,7 @@ export async function open(page) {
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }),
     icon: "receipt",
-    hint: moment(row.placed_at, page.zone),
+    hint: timeElement(row.placed_at, page.zone),
     actions:
       history.endsInExchange && !order.tickets.length
         ? badge(t("timeline.exchanged"))

@@ -1,20 +1,23 @@
-// Orders of one event or of all: one search box, columns of choice, and the same rows as a file.
+// Orders of one event or of all: one search box, selectable columns, and exports.
 
 import { get, getUnless, send, stepKey, withQuery } from "../api.js";
-import { action, ask, isUnknown, notify, ofRetry, submit } from "../ask.js";
+import { action, formDialog, isUnknownOutcome, notify, retryError, submit } from "../ask.js";
 import { empty } from "../components.js";
-import { bar, card, check, field, fill, h, input, link, quiet, select } from "../dom.js";
+import { bar, card, check, field, fill, h, input, link, mutedText, select } from "../dom.js";
 import { reasonField } from "../refund/parts.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
-import { moment, money, ownZone, t, word } from "../text.js";
+import { browserZone, money, t, timeElement, word } from "../text.js";
 import { filterForm, withDays } from "./catalogue.js";
 import { undelivered } from "./undelivered.js";
 
-const USUAL = ["state", "name", "places", "tickets", "total", "placed_at", "partner"];
+const DEFAULT_COLUMNS = ["state", "name", "places", "tickets", "total", "placed_at", "partner"];
 /** One page of the API. To refund everybody, the event is cancelled. */
 const REFUNDS_MAX = 1000;
 
-/** Rewrites a seat as a ticket prints it, in either language, to the label that the search knows. @param {string} typed */
+/**
+ * Rewrites a seat as a ticket prints it, in either language, to the label that the search knows.
+ * @param {string} typed
+ */
 function withSeatLabel(typed) {
   const parts =
     /^(.+?)[, ]+row (.+?)[, ]+seat (\S+)$/i.exec(typed.trim()) ?? /^(.+) (\S+) ?排 ?(\S+) ?座$/.exec(typed.trim());
@@ -24,7 +27,10 @@ function withSeatLabel(typed) {
 /** @param {Page} page */
 async function unusual({ path, signal, href, zone, may, reload }) {
   const { orders } = (await getUnless("FORBIDDEN", `${path}/unusual`, signal)) ?? { orders: [] };
-  const rows = orders.map(({ order_id, at, detail }) => [link(detail, `${href}/orders/${order_id}`), moment(at, zone)]);
+  const rows = orders.map(({ order_id, at, detail }) => [
+    link(detail, `${href}/orders/${order_id}`),
+    timeElement(at, zone),
+  ]);
   const review = (/** @type {string} */ key) =>
     send("POST", `${path}/unusual/review`, { through: orders[orders.length - 1].number }, key).then(reload);
   return (
@@ -37,8 +43,11 @@ async function unusual({ path, signal, href, zone, may, reload }) {
   );
 }
 
-/** Refunds the paid orders that a filter finds. The dialog counts and sums them first, and only those are refunded.
- * @param {Page} page @param {Record<string, unknown>} filter */
+/**
+ * Refunds the paid orders that a filter finds. The dialog counts and sums them first, and only those are refunded.
+ * @param {Page} page
+ * @param {Record<string, unknown>} filter
+ */
 async function refundAll({ path, reload }, filter) {
   const [found, tariff] = await Promise.all([
     get(withQuery("/v1/reports/orders", { ...filter, state: "paid", page_size: REFUNDS_MAX })),
@@ -46,20 +55,25 @@ async function refundAll({ path, reload }, filter) {
   ]);
   if (found.next_page) throw new Error(t("orders.refund.many", { count: REFUNDS_MAX }));
   const paths = records(found).map(({ order_id }) => /** @type {const} */ (`${path}/orders/${String(order_id)}`));
-  let [sum, done, hasReasons] = [0, 0, true];
+  let sum = 0;
+  let done = 0;
+  let hasReasons = true;
   for (const one of paths) sum += (await get(`${one}/take-back`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
-  ask(
+  formDialog(
     t("orders.refund"),
-    [quiet(t("order.refund.hint")), reasonField(), progress],
+    [mutedText(t("order.refund.hint")), reasonField(), progress],
     async ({ reason }, key) => {
-      // After a failure it goes on with the order that failed. One that somebody has refunded meanwhile is passed over.
+      // A retry resumes at the order that failed. Orders that were refunded meanwhile are skipped.
       for (; done < paths.length; done++) {
         const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch(
           (error) => {
-            if (error.reason !== "ORDER_CANCELLED")
-              throw done && isUnknown(ofRetry(error)) ? ofRetry(error) : Object.assign(error, { isPartial: done > 0 });
+            if (error.reason !== "ORDER_CANCELLED") {
+              throw done && isUnknownOutcome(retryError(error))
+                ? retryError(error)
+                : Object.assign(error, { isPartial: done > 0 });
+            }
           },
         );
         if (refunded?.warnings?.length) hasReasons = false;
@@ -76,12 +90,12 @@ async function refundAll({ path, reload }, filter) {
 export async function open(page) {
   const { params, signal } = page;
   const [href, event] = page.event ? [`${page.href}/orders`, page.event.event_id] : ["#/orders", undefined];
-  const { page: start, ...asked } = params;
-  const filter = { ...withDays(asked, page.zone ?? ownZone), q: params.q && withSeatLabel(params.q), event };
+  const { page: start, ...query } = params;
+  const filter = { ...withDays(query, page.zone ?? browserZone), q: params.q && withSeatLabel(params.q), event };
   const found = await get(withQuery("/v1/reports/orders", { ...filter, page: start }), signal);
   const list = h("div");
   /** @type {string[]} */
-  let names = JSON.parse(localStorage.getItem("onsale-columns") ?? "null") ?? USUAL;
+  let names = JSON.parse(localStorage.getItem("onsale-columns") ?? "null") ?? DEFAULT_COLUMNS;
 
   function show() {
     /** @param {Record<string, any>} order */
@@ -157,12 +171,12 @@ export async function open(page) {
         : Object.keys(params).length > 0 || found.next_page
           ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
           : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
-      found.about.events_elsewhere > 0 && quiet(t("elsewhere", { count: found.about.events_elsewhere })),
+      found.about.events_elsewhere > 0 && mutedText(t("elsewhere", { count: found.about.events_elsewhere })),
       bar(
-        found.next_page && link(t("next"), withQuery(href, { ...asked, page: found.next_page }), "button"),
+        found.next_page && link(t("next"), withQuery(href, { ...query, page: found.next_page }), "button"),
         event &&
           page.may("money:refund") &&
-          Object.keys(asked).length > 0 &&
+          Object.keys(query).length > 0 &&
           records(found).some(({ tickets }) => tickets) &&
           action(t("orders.refund"), () => refundAll(page, filter)),
       ),

@@ -1,14 +1,20 @@
 // An organiser's payment accounts, with their webhooks and connection tests.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit, tell } from "../ask.js";
+import { action, formDialog, notify, showMessage, submit } from "../ask.js";
 import { badge, callout, empty, panel } from "../components.js";
-import { bar, button, field, fill, h, quiet, select } from "../dom.js";
+import { bar, button, field, fill, h, mutedText, select } from "../dom.js";
 import { organisers } from "../setup/organiser.js";
 import { editAccount, isConnect, pathOf, testButton, titleOf, webhook } from "../setup/payment-account.js";
 import { t } from "../text.js";
 
-/** @param {Page} page @param {Api["PaymentAccount"]} account @param {boolean} force @param {string} key @returns {Promise<void>} */
+/**
+ * @param {Page} page
+ * @param {Api["PaymentAccount"]} account
+ * @param {boolean} force
+ * @param {string} key
+ * @returns {Promise<void>}
+ */
 async function remove(page, account, force, key) {
   const { is_deleted, unfinished_payments, paid_orders } = await send(
     "DELETE",
@@ -20,8 +26,8 @@ async function remove(page, account, force, key) {
   if (is_deleted) return notify(t("accounts.deleted"));
   const why = unfinished_payments ? "unfinished" : paid_orders ? "paid" : "unavailable";
   const kept = h("p", {}, t(`accounts.kept.${why}`, { count: unfinished_payments || paid_orders }));
-  if (account.is_active || unfinished_payments) return tell(t("accounts.kept.title"), kept);
-  ask(
+  if (account.is_active || unfinished_payments) return showMessage(t("accounts.kept.title"), kept);
+  formDialog(
     t("accounts.kept.title"),
     [kept, callout("warn", t("accounts.force.hint"))],
     (_, again) => remove(page, account, true, again),
@@ -29,8 +35,12 @@ async function remove(page, account, force, key) {
   );
 }
 
-/** Makes Stripe send a webhook, and waits until this node has counted one.
- * @param {Page} page @param {Api["PaymentAccount"]} account @param {HTMLElement} outcome */
+/**
+ * Makes Stripe send a webhook, and waits until this node has counted one.
+ * @param {Page} page
+ * @param {Api["PaymentAccount"]} account
+ * @param {HTMLElement} outcome
+ */
 async function testWebhook(page, account, outcome) {
   const read = () =>
     get("/v1/payment-accounts").then(
@@ -42,16 +52,22 @@ async function testWebhook(page, account, outcome) {
   fill(outcome, callout("info", t("accounts.ping.waiting")));
   for (let second = 0; second < 30 && !page.signal.aborted; second++) {
     const now = await read();
-    if (now.webhooks_rejected > before.webhooks_rejected)
+    if (now.webhooks_rejected > before.webhooks_rejected) {
       return fill(outcome, callout("bad", t("accounts.rejected", { count: now.webhooks_rejected })));
-    if (now.webhooks_accepted > before.webhooks_accepted)
+    }
+    if (now.webhooks_accepted > before.webhooks_accepted) {
       return fill(outcome, callout("good", t("accounts.ping.passed")));
+    }
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
   return fill(outcome, callout("warn", t("accounts.ping.silent")));
 }
 
-/** @param {Page} page @param {Api["PaymentAccounts"]} list @param {Api["PaymentAccount"]} account */
+/**
+ * @param {Page} page
+ * @param {Api["PaymentAccounts"]} list
+ * @param {Api["PaymentAccount"]} account
+ */
 function card(page, list, account) {
   const { name, kind, settings, is_active, webhooks_accepted: accepted, webhooks_rejected: rejected } = account;
   const outcome = h("div", { role: "status" });
@@ -66,9 +82,9 @@ function card(page, list, account) {
       button(
         t("remove"),
         () =>
-          ask(
+          formDialog(
             titleOf(account),
-            quiet(t("accounts.remove.hint")),
+            mutedText(t("accounts.remove.hint")),
             (_, key) => remove(page, account, false, key),
             submit(t("remove"), "danger"),
           ),
@@ -85,7 +101,7 @@ function card(page, list, account) {
     !account.is_usable && callout("bad", t("accounts.unusable")),
     rejected > 0 && callout("warn", t("accounts.rejected", { count: rejected })),
     kind === "stripe_connect" &&
-      quiet(
+      mutedText(
         t("accounts.fee", {
           id: settings.account_id,
           percent: (settings.fee_percent ?? "0").replace(/[ %]+$/, ""),
@@ -133,7 +149,7 @@ export async function open(page) {
     { class: "stack" },
     configured.length > 0 && callout("info", t("accounts.configured", { names: configured.join(", ") })),
     accounts.length
-      ? [quiet(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
+      ? [mutedText(t("accounts.hint")), accounts.map((one) => card(page, all, one))]
       : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))),
   );
 }

@@ -2,7 +2,7 @@
 
 import { get } from "../api.js";
 import { panel } from "../components.js";
-import { h, link, quiet } from "../dom.js";
+import { h, link, mutedText } from "../dom.js";
 import { amountOf, chargeItem, providerName } from "../payments/charges.js";
 import { transfersPanel } from "../payments/transfers.js";
 import { table } from "../table.js";
@@ -10,7 +10,11 @@ import { t } from "../text.js";
 
 const SHOWN_MAX = 50;
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["Payments"]} list */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["Payments"]} list
+ */
 function attention(page, tariff, { payments, owing, unmatched }) {
   // The instalments of a transfer are unmatched until they reach the price.
   const charges = payments.flatMap((payment) =>
@@ -31,15 +35,20 @@ function attention(page, tariff, { payments, owing, unmatched }) {
     { title: t("payments.attention"), icon: shown.length ? "alert" : "check" },
     shown.length
       ? shown.map(({ payment, charge }) => chargeItem(page, tariff, payment, charge))
-      : quiet(t("money.calm")),
+      : mutedText(t("money.calm")),
     charges.length > SHOWN_MAX &&
-      quiet(t("first.of", { shown: SHOWN_MAX, all: Math.max(charges.length, owing + unmatched) })),
+      mutedText(t("first.of", { shown: SHOWN_MAX, all: Math.max(charges.length, owing + unmatched) })),
   );
 }
 
-/** @param {"refused" | "pending"} kind @param {Api["Tariff"]} tariff @param {Api["Payment"][]} payments */
+/**
+ * @param {"refused" | "pending"} kind
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["Payment"][]} payments
+ */
 function listed(kind, tariff, payments) {
-  const [title, columns] = [t(`payments.${kind}`), kind === "refused" ? 4 : 3];
+  const title = t(`payments.${kind}`);
+  const columns = kind === "refused" ? 4 : 3;
   const headings = [t("column.order_id"), t("payments.account"), `#${t("payments.amount")}`, t("payments.reason")];
   const rows = payments
     .slice(0, SHOWN_MAX)
@@ -58,7 +67,7 @@ function listed(kind, tariff, payments) {
         headings.slice(0, columns),
         rows.map((row) => row.slice(0, columns)),
       ),
-      payments.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: payments.length })),
+      payments.length > SHOWN_MAX && mutedText(t("first.of", { shown: SHOWN_MAX, all: payments.length })),
     )
   );
 }

@@ -1,6 +1,6 @@
 // The guide that the pairing dialog links to: how to give phones an HTTPS address.
 
-import { card, h, quiet } from "../dom.js";
+import { card, h, mutedText } from "../dom.js";
 import { t } from "../text.js";
 
 export async function open() {
@@ -18,7 +18,7 @@ export async function open() {
         h("li", {}, t("pairing.guide.configure"), h("pre", {}, '[http]\npublic_url = "https://office.example"')),
         h("li", {}, t("pairing.guide.try")),
       ),
-      quiet(t("pairing.guide.more")),
+      mutedText(t("pairing.guide.more")),
     ),
   );
 }

@@ -8,7 +8,10 @@ import { termsEditor } from "../terms/editor.js";
 import { money, t } from "../text.js";
 import { typeName } from "../tickets.js";
 
-/** @param {string} title @param {string} [text] */
+/**
+ * @param {string} title
+ * @param {string} [text]
+ */
 const file = (title, text) => text && h("details", {}, h("summary", {}, title), h("pre", { tabindex: 0 }, text));
 
 /** @param {Page} page */
@@ -22,8 +25,8 @@ export async function open(page) {
     may("money:read") ? get(`${path}/policy`, signal) : null,
   ]);
   const headings = [t("terms.band"), ...tariff.types.map(({ ticket_type }) => `#${typeName(tariff, ticket_type)}`)];
-  const rows = tariff.prices.map((prices, at) => [
-    categories[at].name,
+  const rows = tariff.prices.map((prices, index) => [
+    categories[index].name,
     ...prices.map((price) => (price === null ? "–" : money(price, tariff))),
   ]);
   return h(

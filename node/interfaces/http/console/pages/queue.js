@@ -1,26 +1,33 @@
-// The waiting room: who waits, how fast they are let in, and the knobs of both.
+// The waiting room: its length, its admission rate, and their controls.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
 import { empty, stats } from "../components.js";
 import { rehearse } from "../create.js";
-import { curve } from "../curve.js";
-import { bar, button, card, check, fill, h, input, quiet, refill } from "../dom.js";
+import { lineChart } from "../curve.js";
+import { bar, button, card, check, fill, h, input, mutedText, refill } from "../dom.js";
 import { datesOf } from "../terms/dates.js";
 import { roomForm } from "../terms/waiting-room.js";
-import { clockAt, duration, moment, momentOf, number, percent, t, time } from "../text.js";
+import { duration, number, percent, t, time, timeElement, toLocalTime, toTimestamp } from "../text.js";
 
-/** @param {string} zone @param {string | number} lobby @param {string | number} opens */
+/**
+ * @param {string} zone
+ * @param {string | number} lobby
+ * @param {string | number} opens
+ */
 const timeFields = (zone, lobby, opens) =>
   h(
     "div",
     { class: "pair" },
-    input(t("queue.lobby"), "lobby", { type: "datetime-local", required: true, value: clockAt(lobby, zone) }, zone),
-    input(t("queue.opens"), "opens", { type: "datetime-local", required: true, value: clockAt(opens, zone) }, zone),
+    input(t("queue.lobby"), "lobby", { type: "datetime-local", required: true, value: toLocalTime(lobby, zone) }, zone),
+    input(t("queue.opens"), "opens", { type: "datetime-local", required: true, value: toLocalTime(opens, zone) }, zone),
   );
 
-/** @param {Record<string, string>} given @param {string} zone */
-const times = ({ lobby, opens }, zone) => ({ lobby_at: momentOf(lobby, zone), opens_at: momentOf(opens, zone) });
+/**
+ * @param {Record<string, string>} given
+ * @param {string} zone
+ */
+const times = ({ lobby, opens }, zone) => ({ lobby_at: toTimestamp(lobby, zone), opens_at: toTimestamp(opens, zone) });
 
 /** @param {number | null} [value] */
 const paceField = (value) =>
@@ -28,7 +35,7 @@ const paceField = (value) =>
 
 /** @param {boolean} isOn */
 const highDemandField = (isOn) =>
-  h("div", {}, check(t("queue.high"), "high_demand", isOn), quiet(t("queue.high.hint")));
+  h("div", {}, check(t("queue.high"), "high_demand", isOn), mutedText(t("queue.high.hint")));
 
 /** @param {Record<string, string>} [message] */
 const messageFields = (message = {}) => [
@@ -39,12 +46,19 @@ const messageFields = (message = {}) => [
 /** @param {Page} page */
 async function withoutRoom(page) {
   if (!page.may("events:manage")) return empty("users", t("queue.none"), t("queue.what"));
-  return [await roomForm(page, await datesOf(page), page.reload), bar(rehearse(page), quiet(t("rehearse.hint")))];
+  return [await roomForm(page, await datesOf(page), page.reload), bar(rehearse(page), mutedText(t("rehearse.hint")))];
 }
 
-/** @param {Page} page @param {() => Api["Queue"]} latest */
-function knobs({ path, zone, event }, latest) {
-  /** The call sets everything, so the rest is sent as it is. @param {Partial<Api["QueueSettingsInput"]>} changes @param {string} key */
+/**
+ * @param {Page} page
+ * @param {() => Api["Queue"]} latest
+ */
+function controls({ path, zone, event }, latest) {
+  /**
+   * The request replaces all settings, so the unchanged ones are sent too.
+   * @param {Partial<Api["QueueSettingsInput"]>} changes
+   * @param {string} key
+   */
   function set(changes, key) {
     const { paused, closed, per_minute, at_the_desk_max, hold_ms } = latest();
     return send(
@@ -64,7 +78,7 @@ function knobs({ path, zone, event }, latest) {
     button(
       t("queue.pace"),
       () =>
-        ask(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) =>
+        formDialog(t("queue.pace"), paceField(latest().per_minute), ({ pace }, key) =>
           set({ per_minute: Number(pace) || null }, key),
         ),
       "primary",
@@ -73,22 +87,22 @@ function knobs({ path, zone, event }, latest) {
     action(t(closed ? "queue.reopen" : "queue.close"), (key) => set({ closed: !closed }, key)),
     phase === "gathering" &&
       button(t("queue.move"), () =>
-        ask(t("queue.move"), timeFields(zone, lobby_at, opens_at), (given, key) =>
-          send("PUT", `${path}/queue/times`, times(given, zone), key),
+        formDialog(t("queue.move"), timeFields(zone, lobby_at, opens_at), (formData, key) =>
+          send("PUT", `${path}/queue/times`, times(formData, zone), key),
         ),
       ),
     button(t("queue.message"), () =>
-      ask(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
+      formDialog(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
         send("PUT", `${path}/queue/options`, { message: { en, zh } }, key),
       ),
     ),
     button(t("queue.high"), () =>
-      ask(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (given, key) =>
-        send("PUT", `${path}/queue/options`, { high_demand: Boolean(given.high_demand) }, key),
+      formDialog(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (formData, key) =>
+        send("PUT", `${path}/queue/options`, { high_demand: Boolean(formData.high_demand) }, key),
       ),
     ),
     button(t("queue.remove"), () =>
-      ask(
+      formDialog(
         t("queue.remove"),
         removal(),
         ({ visitor, reason, partner }, key) =>
@@ -102,10 +116,10 @@ function knobs({ path, zone, event }, latest) {
       ),
     ),
     event.test_mode &&
-      action(
-        t("rehearse"),
-        async (key) => (await send("POST", `${path}/rehearsal`, { visitors: 500 }, key), notify(t("rehearse.coming"))),
-      ),
+      action(t("rehearse"), async (key) => {
+        await send("POST", `${path}/rehearsal`, { visitors: 500 }, key);
+        notify(t("rehearse.coming"));
+      }),
   ];
 }
 
@@ -114,9 +128,12 @@ export async function open(page) {
   const { path, zone, signal, may } = page;
   if (!page.event.has_waiting_room) return withoutRoom(page);
   let queue = await get(`${path}/queue`, signal);
-  const [counts, state, buttons] = [h("div", { class: "live" }), h("p"), bar()];
+  const counts = h("div", { class: "live" });
+  const state = h("p");
+  const buttons = bar();
   const x = (/** @type {number} */ at) => time(at, zone, "clock");
-  const [people, flow] = [curve(t("queue.people"), { x }), curve(t("queue.flow"), { x })];
+  const people = lineChart(t("queue.people"), { x });
+  const flow = lineChart(t("queue.flow"), { x });
   /** @type {{at: number, queue: Api["Queue"]}[]} The last hour. */
   const seen = [];
 
@@ -141,20 +158,27 @@ export async function open(page) {
       closed && ` · ${t("queue.closed")}`,
       queue.high_demand && ` · ${t("queue.high")}`,
       ` · ${t("queue.lobby")} `,
-      moment(queue.lobby_at, zone),
+      timeElement(queue.lobby_at, zone),
       ` · ${t("queue.opens")} `,
-      moment(queue.opens_at, zone),
+      timeElement(queue.opens_at, zone),
     );
     refill(buttons, [phase, paused, closed, queue.opens_at, queue.lobby_at], () => [
-      may("events:manage") && knobs(page, () => queue),
+      may("events:manage") && controls(page, () => queue),
       phase === "open" &&
         h("a", { class: "button", href: `${path}/queue/evidence`, download: "evidence.json" }, t("queue.evidence")),
     ]);
   }
-  /** @param {string} name @param {(queue: Api["Queue"]) => number} of */
+  /**
+   * @param {string} name
+   * @param {(queue: Api["Queue"]) => number} of
+   */
   const series = (name, of) => ({ name: t(name), points: seen.map((one) => [one.at, of(one.queue)]) });
   page.follow(["queue"], {
-    queue: (told) => told && ((queue = told), show()),
+    queue: (update) => {
+      if (!update) return;
+      queue = update;
+      show();
+    },
     beat(at) {
       if (seen.push({ at, queue }) > 3600) seen.shift();
       people.show([

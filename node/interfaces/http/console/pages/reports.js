@@ -1,12 +1,12 @@
-// An event's reports, each with its curve, its table and its files, and the debts to buyers.
+// An event's reports, each with its chart, table and exports, and the debts to buyers.
 
 import { get, send, withQuery } from "../api.js";
-import { ask, notify, problemBox, submit } from "../ask.js";
+import { formDialog, notify, problemBox, submit } from "../ask.js";
 import { chips, empty } from "../components.js";
-import { curve } from "../curve.js";
-import { bar, button, card, h, link, quiet, select } from "../dom.js";
+import { lineChart } from "../curve.js";
+import { bar, button, card, h, link, mutedText, select } from "../dom.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
-import { dated, money, percent, plainAmount, t, time } from "../text.js";
+import { money, nameWithDate, percent, plainAmount, t, time } from "../text.js";
 
 const REPORTS = [
   "sales",
@@ -24,39 +24,45 @@ const REPORTS = [
 /** More rows make the page slow, and nobody reads them there. */
 const ROWS_SHOWN = 500;
 
-/** @param {string} name @param {Api["Table"]} report */
-function picture(name, report) {
+/**
+ * @param {string} name
+ * @param {Api["Table"]} report
+ */
+function reportChart(name, report) {
   const rows = records(report);
   if (name === "sales" && rows.length > 1) {
-    const drawn = curve(t("column.tickets_so_far"), { x: (at) => time(at, report.about.zone, "day") });
-    drawn.show([
+    const chart = lineChart(t("column.tickets_so_far"), { x: (at) => time(at, report.about.zone, "day") });
+    chart.show([
       { name: t("column.tickets_so_far"), points: rows.map((row) => [Date.parse(row.from), row.tickets_so_far]) },
     ]);
-    return drawn.element;
+    return chart.element;
   }
   if (name !== "pace") return null;
-  const drawn = curve(t("report.pace"), {
+  const chart = lineChart(t("report.pace"), {
     x: (weeks) => t("report.weeks", { count: Math.abs(weeks) }),
     y: percent,
     least: 0.02,
   });
-  const label = (/** @type {Record<string, any>} */ row) => dated(row.event, row.starts_at);
-  drawn.show(
+  const label = (/** @type {Record<string, any>} */ row) => nameWithDate(row.event, row.starts_at);
+  chart.show(
     [...new Set(rows.map(label))].map((name) => ({
       name,
       points: rows.filter((row) => label(row) === name).map((row) => [-row.weeks_before, row.share_sold ?? 0]),
     })),
   );
-  return drawn.element;
+  return chart.element;
 }
 
 /** @param {Page} page */
 function closePeriod({ path, reload }) {
-  const done = () => (notify(t("done")), reload());
+  const done = () => {
+    notify(t("done"));
+    return reload();
+  };
   const close = () =>
-    ask(
+    formDialog(
       t("money.close"),
-      quiet(t("money.close.hint")),
+      mutedText(t("money.close.hint")),
       (_, key) => send("POST", `${path}/books/close`, {}, key).then(done),
       submit(t("money.close"), "danger"),
     );
@@ -68,9 +74,9 @@ async function debtsCard({ path, href, signal, may, reload }) {
   const [{ debts, count }, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
   const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
     const markPaid = () =>
-      ask(
+      formDialog(
         t("debts.paid"),
-        quiet(t("debts.paid.hint", { amount: money(amount, tariff) })),
+        mutedText(t("debts.paid.hint", { amount: money(amount, tariff) })),
         (_, key) =>
           send("POST", `${path}/debts/${debt_id}/paid`, { kind, amount: plainAmount(amount, tariff) }, key).then(
             reload,
@@ -90,13 +96,16 @@ async function debtsCard({ path, href, signal, may, reload }) {
     card(
       t("debts"),
       table(t("debts"), [t("order.reason"), t("column.payment_reference"), `#${t("column.owed")}`, ""], rows),
-      count > rows.length && quiet(t("first.of", { shown: rows.length, all: count })),
+      count > rows.length && mutedText(t("first.of", { shown: rows.length, all: count })),
     )
   );
 }
 
-/** @param {Page} page @param {string} name */
-async function shown(page, name) {
+/**
+ * @param {Page} page
+ * @param {string} name
+ */
+async function reportView(page, name) {
   const {
     params: { step, compare, until },
     href,
@@ -107,7 +116,10 @@ async function shown(page, name) {
       ? "/v1/reports/returning-buyers"
       : /** @type {const} */ (`${page.path}/reports/${name}`);
   const report = await get(withQuery(path, { step, compare, until }), signal);
-  /** @param {string} parameter @param {(string | number)[][]} options */
+  /**
+   * @param {string} parameter
+   * @param {(string | number)[][]} options
+   */
   const choice = (parameter, options) => {
     const onchange = () => (location.hash = withQuery(`${href}/reports`, { report: name, [parameter]: chosen.value }));
     const chosen = select(
@@ -134,7 +146,7 @@ async function shown(page, name) {
         name === "pace" &&
           choice(
             "compare",
-            comparable.map(({ event_id, name, starts_at }) => [event_id, dated(name, starts_at)]),
+            comparable.map(({ event_id, name, starts_at }) => [event_id, nameWithDate(name, starts_at)]),
           ),
         closed.length > 0 &&
           choice(
@@ -146,11 +158,15 @@ async function shown(page, name) {
       exportLinks(path, { step, compare, until }),
     ),
     report.rows.length
-      ? [picture(name, report), reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`))]
+      ? [
+          reportChart(name, report),
+          reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`)),
+        ]
       : empty("chart", t("report.empty")),
-    (report.rows_in_all ?? 0) > ROWS_SHOWN && quiet(t("first.of", { shown: ROWS_SHOWN, all: report.rows_in_all ?? 0 })),
-    events_elsewhere > 0 && quiet(t("elsewhere", { count: events_elsewhere })),
-    quiet(
+    (report.rows_in_all ?? 0) > ROWS_SHOWN &&
+      mutedText(t("first.of", { shown: ROWS_SHOWN, all: report.rows_in_all ?? 0 })),
+    events_elsewhere > 0 && mutedText(t("elsewhere", { count: events_elsewhere })),
+    mutedText(
       [time(made_at, zone || page.zone), zone, revision !== null && t("report.revision", { revision })]
         .filter(Boolean)
         .join(" · "),
@@ -177,8 +193,8 @@ export async function open(page) {
     chips(t("page.reports"), links),
     card(
       t(`report.${name}`),
-      quiet(t(`report.${name}.what`)),
-      await shown(page, name).catch((error) => problemBox(error, page.reload)),
+      mutedText(t(`report.${name}.what`)),
+      await reportView(page, name).catch((error) => problemBox(error, page.reload)),
     ),
     name === "settlement" && (await debtsCard(page)),
     name === "settlement" && page.may("money:book") && closePeriod(page),

@@ -3,7 +3,7 @@
 import { get } from "../api.js";
 import { notify, problemBox } from "../ask.js";
 import { callout, iconButton } from "../components.js";
-import { bar, button, card, fill, h, quiet, refill, select } from "../dom.js";
+import { bar, button, card, fill, h, mutedText, refill, select } from "../dom.js";
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
 import { byPrice, legend, seatMap } from "../seat-map.js";
@@ -21,7 +21,10 @@ import { tillNotice } from "../till/widgets.js";
 /** For this long after a refusal, a digit is probably the rest of a cash amount, and not a new quantity. */
 const TYPE_AHEAD_MS = 1500;
 
-/** Says what cannot be sold at the moment. @param {Api["EventSummary"]} event */
+/**
+ * Says what cannot be sold at the moment.
+ * @param {Api["EventSummary"]} event
+ */
 function restriction({ phase, cancelled, has_waiting_room }) {
   if (cancelled) return callout("bad", t("problem.EVENT_CANCELLED"));
   if (phase === "announced") return callout("info", t("sell.early"));
@@ -29,21 +32,29 @@ function restriction({ phase, cancelled, has_waiting_room }) {
   return has_waiting_room ? callout("info", t("sell.queue")) : null;
 }
 
-/** @param {Cart} cart @param {string[][]} types @param {Api["CartPlace"]} place @param {number} at */
+/**
+ * @param {Cart} cart
+ * @param {string[][]} types
+ * @param {Api["CartPlace"]} place
+ * @param {number} at
+ */
 function placeLine(cart, types, place, at) {
-  const [name, price, mine] = [seatName(place.name), cart.held?.price, cart.contents.places[at]];
-  const [ticket, reason] = [price?.tickets[at], cart.house.get(cart.indexOf(place))];
+  const name = seatName(place.name);
+  const price = cart.held?.price;
+  const selected = cart.contents.places[at];
+  const ticket = price?.tickets[at];
+  const reason = cart.house.get(cart.indexOf(place));
   /** @param {Place[]} others What replaces this place, which an earlier change may have moved. */
   const replace = (...others) =>
     cart.change((all) => {
-      const found = all.findIndex((one) => JSON.stringify(one) === JSON.stringify(mine));
+      const found = all.findIndex((one) => JSON.stringify(one) === JSON.stringify(selected));
       return { places: all.flatMap((one, index) => (index === found ? others : one)) };
     });
   /** @type {HTMLSelectElement} */
   const type = select(
-    { "aria-label": `${t("column.ticket_type")} ${name}`, onchange: () => replace({ ...mine, type: type.value }) },
+    { "aria-label": `${t("column.ticket_type")} ${name}`, onchange: () => replace({ ...selected, type: type.value }) },
     types,
-    mine.type,
+    selected.type,
   );
   const isRemovable = !cart.reservation || cart.contents.places.length > 1;
   return h(
@@ -74,18 +85,16 @@ export async function open(page) {
     notify(t("reserve.done", { name: body.name }));
   }
 
-  const [whole, notice, trouble, totals, left] = [
-    h("div", { class: "stack" }),
-    h("div"),
-    h("div", { tabindex: -1 }),
-    h("div"),
-    quiet(),
-  ];
+  const root = h("div", { class: "stack" });
+  const notice = h("div");
+  const errorBox = h("div", { tabindex: -1 });
+  const totals = h("div");
+  const left = mutedText();
   let refusedAt = 0;
   const lines = h("div", { class: "sell-lines" });
   const map = await seatMap(page, pick);
   const { hall, painter, reasons } = map;
-  const [colouring, meaning] = byPrice(hall, tariff);
+  const [colouring, legendEntries] = byPrice(hall, tariff);
   painter.colouring = colouring;
   const cart = new Cart(page, hall, show);
   const reserved = reservations(page, cart, (reservation) => cart.reset(reservation).then(paying.focus));
@@ -94,21 +103,28 @@ export async function open(page) {
     cart.held = null;
     reserved.opener.hidden = true;
     if (order) {
-      /** @type {HTMLElement} */ (fill(whole, sold(page, tariff, order, body)).querySelector("[data-focus]")).focus();
+      /** @type {HTMLElement} */ (fill(root, sold(page, tariff, order, body)).querySelector("[data-focus]")).focus();
     } else {
       notify(t("reserve.done", { name: body.name }));
-      fill(whole);
+      fill(root);
       if (!signal.aborted) nextCustomer(page);
     }
   });
 
-  /** @param {Place[]} kept @param {number} seat @param {Api["Kept"]} [blocked] */
+  /**
+   * @param {Place[]} kept
+   * @param {number} seat
+   * @param {Api["Kept"]} [blocked]
+   */
   function withSeat(kept, seat, blocked) {
     if (blocked) cart.house.set(seat, blocked.purpose);
     return [...kept, { ...hall.locate(seat), type: allTypes.value }];
   }
 
-  /** @param {number} seat @returns {void} */
+  /**
+   * @param {number} seat
+   * @returns {void}
+   */
   function pick(seat) {
     const blocked = reasons.of(seat);
     const isOther = (/** @type {Place} */ place) => cart.indexOf(place) !== seat;
@@ -124,7 +140,10 @@ export async function open(page) {
       return next === undefined ? {} : { places: withSeat(kept, next, blocked) };
     });
 
-  /** @param {unknown} [error] @returns {void} */
+  /**
+   * @param {unknown} [error]
+   * @returns {void}
+   */
   function show(error) {
     const { held, reservation, contents } = cart;
     painter.chosen = new Set(contents.places.map(cart.indexOf).filter((seat) => seat >= 0));
@@ -133,11 +152,14 @@ export async function open(page) {
     const focused = controls().findIndex((control) => control === document.activeElement);
     const wasPaying = paying.element.contains(document.activeElement) || document.activeElement === clear;
     fill(
-      trouble,
+      errorBox,
       Boolean(error) && problemBox(error, null),
       reservation && callout("info", t("reserve.open", { name: nameOf(reservation) })),
     );
-    fill(lines, held ? held.places.map((place, at) => placeLine(cart, types, place, at)) : quiet(t("sell.empty")));
+    fill(
+      lines,
+      held ? held.places.map((place, index) => placeLine(cart, types, place, index)) : mutedText(t("sell.empty")),
+    );
     const unused = held?.unused_codes.map((it) =>
       h("p", { class: "note", role: "status" }, t("sell.unused", { code: it.code, why: t(`skip.${it.reason}`) })),
     );
@@ -147,7 +169,7 @@ export async function open(page) {
     comp.disabled = reservation !== null;
     paying.show();
     if (error) refusedAt = Date.now();
-    if (wasPaying && paying.element.hidden) (error ? trouble : quick[1]).focus();
+    if (wasPaying && paying.element.hidden) (error ? errorBox : quick[1]).focus();
     if (focused >= 0) (controls()[focused] ?? quick[0]).focus();
     if (reservation) reserved.refresh();
     showLeft();
@@ -156,9 +178,9 @@ export async function open(page) {
   function showLeft() {
     const seconds = Math.max(0, Math.floor((cart.endsAt - Date.now()) / 1000));
     const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-    if (cart.reservation)
+    if (cart.reservation) {
       fill(left, t("reserve.kept", { time: time(cart.reservation.cart.deadline, page.zone, "day") }));
-    else fill(left, cart.held && (seconds ? t("sell.left", { time: clock }) : t("problem.HOLD_EXPIRED")));
+    } else fill(left, cart.held && (seconds ? t("sell.left", { time: clock }) : t("problem.HOLD_EXPIRED")));
   }
 
   /** @param {Api["EventSummary"]} event */
@@ -170,7 +192,10 @@ export async function open(page) {
   /** @param {number} count */
   const best = (count) => cart.fill({ quantity: count, ticket_type: allTypes.value, ...JSON.parse(where.value) });
   /** @param {number} count */
-  const bestThenPay = (count) => (best(count), paying.focus());
+  const bestThenPay = (count) => {
+    best(count);
+    paying.focus();
+  };
 
   const bands =
     hall.categories.length > 1 ? hall.categories.map(({ name }, category) => [JSON.stringify({ category }), name]) : [];
@@ -233,14 +258,14 @@ export async function open(page) {
     h(
       "div",
       { class: "stack" },
-      card(null, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element),
+      card(null, legend([...legendEntries, ["var(--text)", t("map.chosen")]]), map.element),
       houseSeatsForSale(map, addHouseSeat),
       reserved.element,
     ),
     card(
       t("sell.best"),
       choice,
-      trouble,
+      errorBox,
       lines,
       totals,
       paying.element,
@@ -262,9 +287,19 @@ export async function open(page) {
       ]),
     ),
     f: () => reserved.opener.click(),
-    escape: () => (cart.reset(), quick[1].focus()),
+    escape: () => {
+      cart.reset();
+      quick[1].focus();
+    },
   });
   page.heading({ actions: reserved.opener });
-  page.follow(["seats"], { ...map.readers, event: showPhase, beat: () => (map.readers.beat(), showLeft()) });
-  return fill(whole, page.event.note && h("p", { class: "note" }, page.event.note), notice, counter);
+  page.follow(["seats"], {
+    ...map.readers,
+    event: showPhase,
+    beat: () => {
+      map.readers.beat();
+      showLeft();
+    },
+  });
+  return fill(root, page.event.note && h("p", { class: "note" }, page.event.note), notice, counter);
 }

@@ -1,15 +1,15 @@
 // A series: its dates and its checklist. The address can name any of its performances.
 
 import { get } from "../api.js";
-import { action, ask, submit } from "../ask.js";
+import { action, formDialog, submit } from "../ask.js";
 import { badge, callout, eventBadges, panel, stats, tabs } from "../components.js";
-import { bar, button, fill, h, link, meter, quiet } from "../dom.js";
+import { bar, button, fill, h, link, meter, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { askForDates } from "../setup/add-dates.js";
 import { checklist, putOnSale } from "../setup/checklist.js";
 import { addDates, changeAll, isScheduled, isUpcoming, ofSeries, pathOf } from "../setup/performances.js";
 import { leaveTestMode } from "../setup/test-mode.js";
-import { clockAt, days, money, number, percent, t, time } from "../text.js";
+import { days, money, number, percent, t, time, toLocalTime } from "../text.js";
 
 /** @typedef {Api["CatalogueEvent"]} Performance */
 
@@ -19,17 +19,25 @@ const capacity = ({ seats }) => (seats ? seats.total - seats.blocked : 0);
 /** @param {Performance} performance */
 const startText = ({ starts_at, time_zone, name }) => (starts_at ? time(starts_at, time_zone, "start") : name);
 
-/** The buttons that have something to do for these performances. @param {Page} page @param {Performance[]} chosen */
+/**
+ * The buttons that have something to do for these performances.
+ * @param {Page} page
+ * @param {Performance[]} chosen
+ */
 function bulkButtons(page, chosen) {
   const upcoming = chosen.filter(isUpcoming);
-  /** @param {string} label @param {Performance[]} some @param {(some: Performance[]) => unknown} run */
-  const offer = (label, some, run, look = "") =>
-    some.length > 0 && action(t(label), async () => run(some), `small ${look}`);
+  /**
+   * @param {string} label
+   * @param {Performance[]} some
+   * @param {(some: Performance[]) => unknown} run
+   */
+  const offer = (label, some, run, className = "") =>
+    some.length > 0 && action(t(label), async () => run(some), `small ${className}`);
   /** @param {Performance[]} some */
   const close = (some) =>
-    ask(
+    formDialog(
       t("sale.close"),
-      [h("strong", {}, t("dates.total", { count: some.length })), quiet(t("sale.close.hint"))],
+      [h("strong", {}, t("dates.total", { count: some.length })), mutedText(t("sale.close.hint"))],
       () => changeAll(page, some, { state: "closed" }),
       submit(t("sale.close"), "danger"),
     );
@@ -73,7 +81,10 @@ function bulkButtons(page, chosen) {
   ];
 }
 
-/** @param {Performance} performance @param {Child} box */
+/**
+ * @param {Performance} performance
+ * @param {Child} box
+ */
 function row(performance, box) {
   const { event_id, seats, prices, listing, sale_opens_at, time_zone } = performance;
   const sold = seats?.sold ?? 0;
@@ -90,7 +101,7 @@ function row(performance, box) {
         sale_opens_at &&
         h("small", {}, t("catalogue.opens", { time: time(sale_opens_at, time_zone, "day") })),
     ),
-    quiet(
+    mutedText(
       prices
         ? [...new Set([prices.least, prices.most])].map((price) => money(price, prices)).join(" – ")
         : t("series.unpriced"),
@@ -106,12 +117,16 @@ function row(performance, box) {
   );
 }
 
-/** Offers to finish performances whose creation was interrupted. @param {Page} page @param {Performance[]} all */
+/**
+ * Offers to finish performances whose creation was interrupted.
+ * @param {Page} page
+ * @param {Performance[]} all
+ */
 async function unfinishedNotice(page, all) {
   const { events, unfinished } = await get(`${pathOf(all[0])}/series`, page.signal);
   const original = events.find(({ event_id }) => !unfinished.includes(event_id));
   const dates = events.flatMap(({ event_id, starts_at }) =>
-    starts_at && unfinished.includes(event_id) ? clockAt(starts_at, all[0].time_zone) : [],
+    starts_at && unfinished.includes(event_id) ? toLocalTime(starts_at, all[0].time_zone) : [],
   );
   return (
     original &&
@@ -124,24 +139,26 @@ async function unfinishedNotice(page, all) {
   );
 }
 
-/** @param {Page} page @param {Performance[]} all */
+/**
+ * @param {Page} page
+ * @param {Performance[]} all
+ */
 async function datesTab(page, all) {
   const manages = page.may("events:manage");
-  const [buttons, scope] = [bar(), h("span", { role: "status" })];
+  const buttons = bar();
+  const scope = h("span", { role: "status" });
   const boxes = all.map((one) =>
     h("input", { type: "checkbox", "aria-label": t("series.select", { date: startText(one) }), onchange: showButtons }),
   );
   function showButtons() {
-    const chosen = all.filter((_, at) => boxes[at].checked);
+    const chosen = all.filter((_, index) => boxes[index].checked);
     fill(scope, chosen.length ? t("series.selected", { count: chosen.length }) : t("series.unselected"));
     fill(buttons, bulkButtons(page, chosen.length ? chosen : all));
   }
   if (manages) showButtons();
   const played = all.filter(({ phase }) => phase !== "cancelled");
-  const [sold, places] = [
-    played.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0),
-    played.reduce((sum, one) => sum + capacity(one), 0),
-  ];
+  const sold = played.reduce((sum, { seats }) => sum + (seats?.sold ?? 0), 0);
+  const places = played.reduce((sum, one) => sum + capacity(one), 0);
   return [
     manages && (await unfinishedNotice(page, all)),
     stats([
@@ -158,7 +175,7 @@ async function datesTab(page, all) {
       h(
         "ul",
         { class: "rows setup-series" },
-        all.map((one, at) => row(one, manages && h("label", { class: "check" }, boxes[at]))),
+        all.map((one, index) => row(one, manages && h("label", { class: "check" }, boxes[index]))),
       ),
     ),
   ];
@@ -180,7 +197,10 @@ export async function open(page) {
   }
   const next = all.find(isUpcoming) ?? all[0];
   const starts = all.flatMap(({ starts_at }) => (starts_at ? Date.parse(starts_at) : []));
-  /** @param {string} label @param {string} part */
+  /**
+   * @param {string} label
+   * @param {string} part
+   */
   const own = (label, part) => [t(label), `#/series/${id}/${part}`, part === tab];
   page.heading({
     title: next.name,

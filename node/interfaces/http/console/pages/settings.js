@@ -23,7 +23,10 @@ const TABS = [
   ["mail", "settings.mail", mailServerForm],
 ];
 
-/** An operator of an empty server has no organiser yet. @param {Page} page */
+/**
+ * An operator of an empty server has no organiser yet.
+ * @param {Page} page
+ */
 const askForOrganiser = (page) =>
   h(
     "div",
@@ -48,7 +51,10 @@ export async function open(page) {
   const names = await organisers(session, page.signal);
   const organiser = session.organiser || (params.organiser ?? names[0] ?? (part === "mail" ? "" : null));
   const then = params.then?.startsWith("#/") ? params.then : "";
-  /** @param {string} tab @param {Record<string, string>} [more] */
+  /**
+   * @param {string} tab
+   * @param {Record<string, string>} [more]
+   */
   const address = (tab, more) => `#/settings/${tab}?${new URLSearchParams({ ...params, ...more })}`.replace(/\?$/, "");
   const options = [...new Set([...names, organiser ?? "", ""])].map((name) => [
     name,

@@ -3,7 +3,7 @@
 import { Problem, send } from "../api.js";
 import { problemBox, submit } from "../ask.js";
 import { callout } from "../components.js";
-import { bar, button, card, fill, h, input, quiet, values } from "../dom.js";
+import { bar, button, card, fill, h, input, mutedText, values } from "../dom.js";
 import { newPassword } from "../team/password.js";
 import { finishSignOn, providerButtons, rememberTeam } from "../team/sign-on.js";
 import { language, t, word } from "../text.js";
@@ -12,9 +12,13 @@ import { language, t, word } from "../text.js";
 const wrongPassword = (error) =>
   Promise.reject(error.reason === "UNAUTHENTICATED" ? new Problem({ reason: "WRONG_PASSWORD" }) : error);
 
-/** A form that is safe to repeat, so its errors do not discuss what was changed.
- * @param {Child} fields @param {string} label @param {(given: Record<string, string>) => Promise<unknown>} run */
-function entry(fields, label, run) {
+/**
+ * A form that is safe to repeat, so its errors do not discuss what was changed.
+ * @param {Child} fields
+ * @param {string} label
+ * @param {(given: Record<string, string>) => Promise<unknown>} run
+ */
+function signInForm(fields, label, run) {
   const outcome = h("div");
   const element = h("form", { class: "form", onsubmit }, fields, outcome, bar(submit(label)));
   /** @param {Event} event */
@@ -34,8 +38,11 @@ function entry(fields, label, run) {
   return element;
 }
 
-/** @param {(session: Api["Session"]) => unknown} start @param {unknown} why */
-export function signIn(start, why) {
+/**
+ * @param {(session: Api["Session"]) => unknown} start
+ * @param {unknown} initialError
+ */
+export function signIn(start, initialError) {
   const screen = h("div", { class: "team-entry" });
   const [, kind, value] = /^#(\w+)=(.*)/.exec(location.hash) ?? [];
   const forgetLink = () => history.replaceState(null, "", "#/");
@@ -48,7 +55,10 @@ export function signIn(start, why) {
     inputmode: "email",
   });
 
-  /** @param {string} title @param {Child[]} content */
+  /**
+   * @param {string} title
+   * @param {Child[]} content
+   */
   function show(title, ...content) {
     document.title = `${title} · Onsale`;
     fill(screen, card(null, h("h1", {}, title), content));
@@ -67,7 +77,7 @@ export function signIn(start, why) {
     show(
       t("sign.in"),
       problem ? problemBox(problem, () => location.reload()) : null,
-      entry([name, password], t("sign.in"), ({ name, password }) =>
+      signInForm([name, password], t("sign.in"), ({ name, password }) =>
         send("POST", "/v1/session", { name, password }).then(start, wrongPassword),
       ),
       providerButtons(),
@@ -84,7 +94,7 @@ export function signIn(start, why) {
     const key = input(t("entry.key"), "key", { type: "password", required: true }, t("entry.key.hint"));
     show(
       t("sign.in"),
-      entry(key, t("sign.in"), ({ key }) => send("POST", "/v1/session", { key }).then(start)),
+      signInForm(key, t("sign.in"), ({ key }) => send("POST", "/v1/session", { key }).then(start)),
       back(),
     );
   }
@@ -92,10 +102,15 @@ export function signIn(start, why) {
   function forgot() {
     show(
       t("entry.reset"),
-      quiet(t("entry.reset.hint")),
-      entry(name, t("entry.reset.send"), async ({ name: email }) => {
+      mutedText(t("entry.reset.hint")),
+      signInForm(name, t("entry.reset.send"), async ({ name: email }) => {
         await send("POST", "/v1/password-reset", { email, language });
-        show(t("entry.sent"), callout("info", t("entry.sent.text", { email })), quiet(t("entry.sent.hint")), back());
+        show(
+          t("entry.sent"),
+          callout("info", t("entry.sent.text", { email })),
+          mutedText(t("entry.sent.hint")),
+          back(),
+        );
       }),
       back(),
     );
@@ -112,9 +127,9 @@ export function signIn(start, why) {
     rememberTeam(organiser);
     show(
       t(isNew ? "entry.join" : "entry.choose", about),
-      quiet(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
-      entry(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (given) => {
-        const session = await send("POST", "/v1/password", { new_password: given.new_password, token: value });
+      mutedText(t(isNew ? "entry.join.hint" : "entry.choose.hint", about)),
+      signInForm(newPassword(username), t(isNew ? "entry.join.submit" : "entry.choose.submit"), async (formData) => {
+        const session = await send("POST", "/v1/password", { new_password: formData.new_password, token: value });
         forgetLink();
         start(session);
       }),
@@ -135,7 +150,7 @@ export function signIn(start, why) {
   } else {
     if (kind === "team") rememberTeam(new URLSearchParams(location.hash.slice(1)).get("team") ?? "");
     if (kind) forgetLink();
-    withPassword(why);
+    withPassword(initialError);
   }
   return screen;
 }

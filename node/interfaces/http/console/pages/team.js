@@ -6,15 +6,20 @@ import { button, h } from "../dom.js";
 import { icon } from "../icons.js";
 import { edit, invite, nameOf, remove, renewLink } from "../team/member.js";
 import { providerPanel } from "../team/provider.js";
-import { language, ownZone, t, time, word } from "../text.js";
+import { browserZone, language, t, time, word } from "../text.js";
 
-/** @param {Page} page @param {Api["Team"]} team @param {Api["TeamMember"]} member */
+/**
+ * @param {Page} page
+ * @param {Api["Team"]} team
+ * @param {Api["TeamMember"]} member
+ */
 function row(page, team, member) {
-  const [name, isMe] = [nameOf(member), member.key_id === page.session.key_id];
+  const name = nameOf(member);
+  const isMe = member.key_id === page.session.key_id;
   const facts = [
     member.name && member.username,
     !page.session.organiser && (member.organiser || t("access.all")),
-    member.until && t("team.ends", { until: time(member.until, ownZone) }),
+    member.until && t("team.ends", { until: time(member.until, browserZone) }),
   ];
   const renew = t(member.status === "active" ? "team.reset" : "team.resend");
   return h(

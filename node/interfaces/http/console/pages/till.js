@@ -4,10 +4,10 @@ import { addDays, today } from "../accounting/days.js";
 import { get, withQuery } from "../api.js";
 import { action, problemBox, submit } from "../ask.js";
 import { badge, callout, empty, panel, tabs } from "../components.js";
-import { bar, button, card, h, input, link, quiet } from "../dom.js";
+import { bar, button, card, h, input, link, mutedText } from "../dom.js";
 import { printSheet } from "../order/print.js";
 import { table } from "../table.js";
-import { money, ownZone, t, time } from "../text.js";
+import { browserZone, money, t, time } from "../text.js";
 import { line } from "../tickets.js";
 import { closeTill, differenceBadge, moveCash, openTill } from "../till/dialogs.js";
 import { owedPanel } from "../till/owed.js";
@@ -16,19 +16,26 @@ import { joinButton } from "../till/widgets.js";
 import { filterForm } from "./catalogue.js";
 
 /** @param {Api["CashRecord"]} record */
-const signed = ({ at, clerk }) => `${time(at, ownZone, "start")} · ${clerk}`;
+const signed = ({ at, clerk }) => `${time(at, browserZone, "start")} · ${clerk}`;
 
 /** @param {Api["TillSession"]} session */
 const practiceBadge = ({ test_mode }) => test_mode && [" ", badge(t("event.test"), "warn")];
 
-/** Adds up the cash in the drawer. @param {Api["TillReport"]} report */
+/**
+ * Adds up the cash in the drawer.
+ * @param {Api["TillReport"]} report
+ */
 function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
   const { opening, movements, closing, difference } = session;
   const late = closing ? expected - closing.amount + Number(difference) : 0;
-  /** @param {string} name @param {number} amount @param {string} [look] */
-  const row = (name, amount, look) => line(name, money(amount, session), look);
+  /**
+   * @param {string} name
+   * @param {number} amount
+   * @param {string} [className]
+   */
+  const row = (name, amount, className) => line(name, money(amount, session), className);
   return [
-    quiet(t("till.opened"), " · ", signed(opening), closing && [h("br"), t("till.closed"), " · ", signed(closing)]),
+    mutedText(t("till.opened"), " · ", signed(opening), closing && [h("br"), t("till.closed"), " · ", signed(closing)]),
     h(
       "div",
       { class: "inset" },
@@ -53,7 +60,11 @@ function drawer({ session, cash_taken, cash_paid_out, expected, unavailable }) {
   ];
 }
 
-/** @param {Page} page @param {string} id @param {boolean} isOwn */
+/**
+ * @param {Page} page
+ * @param {string} id
+ * @param {boolean} isOwn
+ */
 async function sessionReport(page, id, isOwn) {
   const report = await get(`/v1/tills/${encodeURIComponent(id)}`, page.signal);
   const { session, events, not_counted } = report;
@@ -93,7 +104,10 @@ const sessionTable = (sessions) =>
     ]),
   );
 
-/** @param {Page} page @param {Api["TillList"]} tills */
+/**
+ * @param {Page} page
+ * @param {Api["TillList"]} tills
+ */
 function overview(page, { current, open }) {
   const own = current
     ? sessionReport(page, current, true)

@@ -1,8 +1,8 @@
 // An event's undelivered emails, SMS messages and webhooks, which staff can correct, resend or dismiss.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
-import { bar, button, card, input, link, quiet } from "../dom.js";
+import { action, formDialog, notify, submit } from "../ask.js";
+import { bar, button, card, input, link, mutedText } from "../dom.js";
 import { table } from "../table.js";
 import { t } from "../text.js";
 
@@ -13,7 +13,12 @@ export async function undelivered({ path, signal, href, may, reload }) {
   if (!may("events:manage")) return false;
   // A leader of an older version lists no messages.
   const { destinations, undelivered: messages = [] } = await get(`${path}/notifications`, signal);
-  /** @param {string} destination @param {"resend" | "dismiss"} verb @param {Api["SelectMessagesInput"]} body @param {string} key */
+  /**
+   * @param {string} destination
+   * @param {"resend" | "dismiss"} verb
+   * @param {Api["SelectMessagesInput"]} body
+   * @param {string} key
+   */
   const resolve = async (destination, verb, body, key) => {
     await send("POST", `${path}/notifications/${encodeURIComponent(destination)}/${verb}`, body, key);
     if (verb === "resend") notify(t("undelivered.queued"));
@@ -26,16 +31,16 @@ export async function undelivered({ path, signal, href, may, reload }) {
     cause,
     bar(
       button(t("undelivered.resend"), () =>
-        ask(
+        formDialog(
           t("undelivered.resend"),
-          [quiet(cause), has_address && input(t("undelivered.to"), "to", { autocomplete: "off" })],
+          [mutedText(cause), has_address && input(t("undelivered.to"), "to", { autocomplete: "off" })],
           ({ to }, key) => resolve(destination, "resend", { sequence, to: to || null }, key),
         ),
       ),
       button(t("undelivered.dismiss"), () =>
-        ask(
+        formDialog(
           t("undelivered.dismiss"),
-          quiet(t("undelivered.dismiss.effect")),
+          mutedText(t("undelivered.dismiss.effect")),
           (_, key) => resolve(destination, "dismiss", { sequence }, key),
           submit(t("undelivered.dismiss"), "danger"),
         ),
@@ -58,7 +63,7 @@ export async function undelivered({ path, signal, href, may, reload }) {
         ],
         rows,
       ),
-      messages.length > SHOWN_MAX && quiet(t("undelivered.first", { count: SHOWN_MAX })),
+      messages.length > SHOWN_MAX && mutedText(t("undelivered.first", { count: SHOWN_MAX })),
       bar(
         destinations
           .filter(({ failed }) => failed > 1)

@@ -1,20 +1,28 @@
 // A charge with its refunds, the provider's reasons, and what staff can do about them.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
 import { affix, badge, callout, choices, panel } from "../components.js";
-import { bar, button, check, field, h, input, link, quiet } from "../dom.js";
+import { bar, button, check, field, h, input, link, mutedText } from "../dom.js";
 import { money, plainAmount, t, time, word } from "../text.js";
 import { minorUnits } from "../till/amount.js";
 
-/** The decimals of other currencies than the event's are not known here. @param {number} amount @param {{currency: string}} of @param {Api["Tariff"]} tariff */
+/**
+ * The decimals of other currencies than the event's are not known here.
+ * @param {number} amount
+ * @param {{currency: string}} of
+ * @param {Api["Tariff"]} tariff
+ */
 export const amountOf = (amount, { currency }, tariff) =>
   currency === tariff.currency ? money(amount, tariff) : t("money.minor", { amount, currency });
 
 /** @param {string} provider */
 export const providerName = (provider) => (provider === "bank_transfer" ? t("terms.key.bank_transfer") : provider);
 
-/** @param {number} amount @param {Api["Tariff"]} tariff */
+/**
+ * @param {number} amount
+ * @param {Api["Tariff"]} tariff
+ */
 export const amountField = (amount, tariff) =>
   field(
     t("payments.amount"),
@@ -30,21 +38,28 @@ export const amountField = (amount, tariff) =>
     ),
   );
 
-/** @param {string} typed @param {Api["Tariff"]} tariff */
+/**
+ * @param {string} typed
+ * @param {Api["Tariff"]} tariff
+ */
 export function readAmount(typed, tariff) {
   const amount = minorUnits(typed, tariff.decimals);
   if (!(amount > 0)) throw new Error(t("payments.amount.invalid", { example: plainAmount(1250, tariff) }));
   return amount;
 }
 
-/** @param {Api["Tariff"]} tariff @param {Api["Charge"]} charge @param {(refund: Omit<Api["ManualRefundInput"], "charge">, key: string) => Promise<unknown>} write */
+/**
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["Charge"]} charge
+ * @param {(refund: Omit<Api["ManualRefundInput"], "charge">, key: string) => Promise<unknown>} write
+ */
 function recordRefund(tariff, charge, write) {
   const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
   const isTransfer = charge.provider === "bank_transfer";
-  ask(
+  formDialog(
     t("payments.record"),
     [
-      quiet(t("payments.record.hint")),
+      mutedText(t("payments.record.hint")),
       !isTransfer &&
         choices(
           t("payments.record.method"),
@@ -75,20 +90,32 @@ function recordRefund(tariff, charge, write) {
   );
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["Payment"]} payment @param {Api["Charge"]} charge */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["Payment"]} payment
+ * @param {Api["Charge"]} charge
+ */
 export function chargeItem({ path, href, zone, rest, may, reload }, tariff, payment, charge) {
   const amount = (/** @type {number} */ minor) => amountOf(minor, charge, tariff);
-  const [isTransfer, isStopped] = [charge.provider === "bank_transfer", charge.stopped_refunds.length > 0];
+  const isTransfer = charge.provider === "bank_transfer";
+  const isStopped = charge.stopped_refunds.length > 0;
   const paymentPath = /** @type {const} */ (`${path}/payments/${payment.order_id}`);
   /** @param {string} verb */
-  const done = (verb) => (notify(t(`payments.done.${verb}`)), reload());
+  const done = (verb) => {
+    notify(t(`payments.done.${verb}`));
+    return reload();
+  };
   const record = () =>
     recordRefund(tariff, charge, (body, key) =>
       send("POST", `${paymentPath}/record-refund`, { charge: charge.charge, ...body }, key).then(() =>
         done("record-refund"),
       ),
     );
-  /** @param {string} kind @param {Api["RefusedRefund"]} refund */
+  /**
+   * @param {string} kind
+   * @param {Api["RefusedRefund"]} refund
+   */
   const refusal = (kind, refund) =>
     callout(
       kind === "stopped" ? "bad" : "warn",
@@ -97,9 +124,9 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
       refund.request_id && h("p", {}, t("payments.request"), " ", h("code", {}, refund.request_id)),
     );
   const refund = () =>
-    ask(
+    formDialog(
       t("money.refund"),
-      quiet(`${providerName(charge.provider)}: ${charge.charge}`),
+      mutedText(`${providerName(charge.provider)}: ${charge.charge}`),
       (_, key) => send("POST", `${paymentPath}/refund`, { charge: charge.charge }, key).then(() => done("refund")),
       submit(`${t("money.refund")} ${amount(charge.amount)}`, "danger"),
     );
@@ -121,9 +148,9 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
         may("orders:read") ? link(payment.order_id, `${href}/orders?q=${payment.order_id}`) : payment.order_id,
       ],
     ),
-    state === "unmatched" && quiet(t("payments.unmatched.hint")),
+    state === "unmatched" && mutedText(t("payments.unmatched.hint")),
     state === "by hand"
-      ? quiet(
+      ? mutedText(
           t("payments.byHand.hint"),
           " ",
           link(t("payments.byHand.find"), `${href}/payments?search=${payment.order_id}`),
@@ -158,7 +185,10 @@ export function chargeItem({ path, href, zone, rest, may, reload }, tariff, paym
   );
 }
 
-/** Returns the charges of an order whose refunds are due or were made outside Onsale. @param {OrderView} view */
+/**
+ * Returns the charges of an order whose refunds are due or were made outside Onsale.
+ * @param {OrderView} view
+ */
 export async function orderCharges({ page, order, tariff }) {
   // Orders of the box office and of archived events have no payment.
   const payment =

@@ -1,11 +1,11 @@
 // The bank transfers that an event awaits, and the bank statement that pays them.
 
 import { get, now, send, withQuery } from "../api.js";
-import { action, ask, form, notify, submit, tell } from "../ask.js";
+import { action, form, formDialog, notify, showMessage, submit } from "../ask.js";
 import { badge, empty, panel } from "../components.js";
-import { bar, button, field, h, input, link, quiet, select } from "../dom.js";
+import { bar, button, field, h, input, link, mutedText, select } from "../dom.js";
 import { table } from "../table.js";
-import { clockAt, detail, money, t, time } from "../text.js";
+import { detail, money, t, time, toLocalTime } from "../text.js";
 import { amountField, amountOf, readAmount } from "./charges.js";
 
 const SHOWN_MAX = 100;
@@ -25,7 +25,11 @@ const OUTCOMES = {
   already_recorded: "",
 };
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["StatementLine"]} line */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["StatementLine"]} line
+ */
 function statementLine({ path }, tariff, line) {
   const { outcome, order_id, amount, booked_on } = line;
   const reference = line.reference ?? "";
@@ -61,7 +65,10 @@ function statementLine({ path }, tariff, line) {
   );
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ */
 function upload(page, tariff) {
   const file = h("input", { type: "file", required: true, accept: ".xml,.csv,.tsv,.txt,.xlsx,.zip,.053" });
   const orders = [
@@ -70,11 +77,11 @@ function upload(page, tariff) {
     ["month-first", t("payments.dates.month")],
   ];
   const fields = [
-    quiet(t("payments.upload.hint")),
+    mutedText(t("payments.upload.hint")),
     field(t("payments.upload.file"), file),
     field(t("payments.dates"), select({ name: "date_order" }, orders)),
   ];
-  ask(t("payments.upload"), fields, async ({ date_order }, key) => {
+  formDialog(t("payments.upload"), fields, async ({ date_order }, key) => {
     const { lines } = await send(
       "POST",
       withQuery(`${page.path}/bank-transfers/statement`, { date_order }),
@@ -90,28 +97,33 @@ function upload(page, tariff) {
           { open: ["bad", "warn"].includes(tone) },
           h("summary", {}, `${t(`payments.line.${outcome}`)} (${own.length})`),
           own.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
-          own.length > SHOWN_MAX && quiet(t("first.of", { shown: SHOWN_MAX, all: own.length })),
+          own.length > SHOWN_MAX && mutedText(t("first.of", { shown: SHOWN_MAX, all: own.length })),
         )
       );
     });
-    const result = h("div", {}, lines.length ? groups : quiet(t("payments.upload.empty")));
-    tell(t("payments.upload.result"), result);
+    const result = h("div", {}, lines.length ? groups : mutedText(t("payments.upload.empty")));
+    showMessage(t("payments.upload.result"), result);
     result.closest("dialog")?.addEventListener("close", () => page.signal.aborted || page.reload());
   });
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["BankTransfer"]} transfer */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["BankTransfer"]} transfer
+ */
 function row(
   { path, href, zone, may, reload },
   tariff,
   { order_id, hold_id, reference, state, amount, received, refund_due, deadline },
 ) {
-  const [isAwaited, today] = [state === "awaiting", clockAt(now(), zone).slice(0, 10)];
+  const isAwaited = state === "awaiting";
+  const today = toLocalTime(now(), zone).slice(0, 10);
   const record = () =>
-    ask(
+    formDialog(
       t("payments.received.record"),
       [
-        quiet(t(isAwaited ? "payments.received.hint" : "payments.received.late", { reference })),
+        mutedText(t(isAwaited ? "payments.received.hint" : "payments.received.late", { reference })),
         h(
           "div",
           { class: "pair" },
@@ -119,23 +131,24 @@ function row(
           input(t("payments.received.day"), "booked_on", { type: "date", required: true, value: today }),
         ),
       ],
-      async (given, key) => {
+      async (formData, key) => {
         const after = await send(
           "POST",
           `${path}/bank-transfers/${order_id}/receipts`,
-          { booked_on: given.booked_on, amount: readAmount(given.amount, tariff) },
+          { booked_on: formData.booked_on, amount: readAmount(formData.amount, tariff) },
           key,
         );
-        if (after.received === received && after.refund_due === refund_due)
+        if (after.received === received && after.refund_due === refund_due) {
           throw new Error(t("payments.received.same"));
+        }
         notify(t("payments.received.done"));
         reload();
       },
     );
   const release = () =>
-    ask(
+    formDialog(
       t("payments.release"),
-      quiet(t("payments.release.hint", { reference })),
+      mutedText(t("payments.release.hint", { reference })),
       (_, key) => send("POST", `${path}/holds/${hold_id}/release`, undefined, key).then(reload),
       submit(t("payments.release"), "danger"),
     );
@@ -157,7 +170,10 @@ function row(
   ];
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ */
 export async function transfersPanel(page, tariff) {
   const {
     path,
@@ -187,7 +203,7 @@ export async function transfersPanel(page, tariff) {
   });
   return panel(
     { title, icon: "money", hint: t("payments.transfers.count", { count: awaited }), actions },
-    form(finder, null, async (given) => (location.hash = withQuery(`${href}/payments`, given))),
+    form(finder, null, async (formData) => (location.hash = withQuery(`${href}/payments`, formData))),
     transfers.length
       ? table(
           title,
@@ -196,6 +212,6 @@ export async function transfersPanel(page, tariff) {
         )
       : search && empty("search", t("payments.search.none")),
     transfers.length > SHOWN_MAX &&
-      quiet(t("first.of", { shown: SHOWN_MAX, all: search ? transfers.length : awaited })),
+      mutedText(t("first.of", { shown: SHOWN_MAX, all: search ? transfers.length : awaited })),
   );
 }

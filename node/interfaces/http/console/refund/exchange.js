@@ -2,15 +2,18 @@
 
 import { get, now, send, withQuery } from "../api.js";
 import { dialog, form } from "../ask.js";
-import { bar, button, field, fill, h, link, quiet, select } from "../dom.js";
-import { dated, t } from "../text.js";
+import { bar, button, field, fill, h, link, mutedText, select } from "../dom.js";
+import { nameWithDate, t } from "../text.js";
 import { newSeats } from "./new-seats.js";
 import { Settlement, previewProblem, reasonField, ticketChoice } from "./parts.js";
 
 /** How long after its start an event without an end is still offered. */
 const RUNNING_MS = 4 * 3600000;
 
-/** Lists the organiser's other events that are not over, closed or cancelled, those of the same name first. @param {Page} page */
+/**
+ * Lists the organiser's other events that are not over, closed or cancelled, those of the same name first.
+ * @param {Page} page
+ */
 async function otherEvents({ event, signal }) {
   const upcoming = withQuery("/v1/catalogue", {
     order: "start",
@@ -42,7 +45,7 @@ export async function exchange(view) {
   const { page, order } = view;
   const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [
     event_id,
-    dated(name, starts_at_local),
+    nameWithDate(name, starts_at_local),
   ]);
   const settlement = new Settlement(
     view,
@@ -51,12 +54,10 @@ export async function exchange(view) {
     (body, key) => send("POST", `${view.path}/exchange`, body, key),
   );
   const update = () => change(() => {});
-  const [choice, reason, hall, names] = [
-    ticketChoice(view, update),
-    reasonField("", false),
-    h("div", { class: "stack" }),
-    h("div"),
-  ];
+  const choice = ticketChoice(view, update);
+  const reason = reasonField("", false);
+  const hall = h("div", { class: "stack" });
+  const names = h("div");
   const performance = select({ onchange: () => change(openHall) }, [
     [page.event.event_id, t("exchange.same")],
     ...others,
@@ -66,12 +67,15 @@ export async function exchange(view) {
   const codeField = field(t("exchange.code"), code, t("exchange.code.hint"));
   /** @type {import("./new-seats.js").NewSeats | undefined} */
   let seats;
-  let [turn, waiting, leaving, isOver] = [Promise.resolve(), 0, new AbortController(), false];
+  let queue = Promise.resolve();
+  let waiting = 0;
+  let abortController = new AbortController();
+  let isOver = false;
   const label = () => t("exchange.confirm", { count: choice.places().length });
   const complimentary = ["complimentary", "guest list"].includes(order.payment_reference) && order.total === 0;
 
   async function leaveHall() {
-    leaving.abort();
+    abortController.abort();
     await seats?.release();
     seats = undefined;
   }
@@ -80,8 +84,9 @@ export async function exchange(view) {
     await leaveHall();
     fill(hall);
     fill(names);
-    leaving = new AbortController();
-    const [eventId, signal] = [Number(performance.value), AbortSignal.any([leaving.signal, page.signal])];
+    abortController = new AbortController();
+    const eventId = Number(performance.value);
+    const signal = AbortSignal.any([abortController.signal, page.signal]);
     codeField.hidden = eventId === page.event.event_id || complimentary;
     const options = () => ({
       complimentary,
@@ -94,16 +99,17 @@ export async function exchange(view) {
 
   /** @param {import("./new-seats.js").NewSeats} target */
   async function quote({ eventId, selection, holdSelection, release }) {
-    const [places, chosen] = [choice.places(), selection()];
-    const [isSame, missing] = [eventId === page.event.event_id, places.length - chosen.length];
+    const places = choice.places();
+    const chosen = selection();
+    const isSame = eventId === page.event.event_id;
+    const missing = places.length - chosen.length;
     reason.querySelector("input")?.toggleAttribute("required", override.checked);
     // Within one performance, the exchange takes its seats without a hold.
     if (isSame || missing || !places.length) await release();
-    if (missing || !places.length)
-      return void settlement.clear(
-        label(),
-        quiet(missing ? t("exchange.missing", { count: missing }) : t("refund.select")),
-      );
+    if (missing || !places.length) {
+      settlement.clear(label(), mutedText(missing ? t("exchange.missing", { count: missing }) : t("refund.select")));
+      return;
+    }
     const cart = isSame ? null : await holdSelection();
     const wanted = cart
       ? { other_event: { event_id: eventId, hold_id: cart.hold_id, total: cart.price?.total ?? 0 } }
@@ -111,46 +117,51 @@ export async function exchange(view) {
     if (!waiting) await settlement.quote(label(), { places, override_policy: override.checked, ...wanted });
   }
 
-  /** Makes one edit at a time, and quotes the last. @param {() => unknown} edit @returns {Promise<void>} */
+  /**
+   * Makes one edit at a time, and quotes the last.
+   * @param {() => unknown} edit
+   * @returns {Promise<void>}
+   */
   function change(edit) {
     settlement.clear(label());
     waiting++;
-    return (turn = turn
+    return (queue = queue
       .then(async () => {
         waiting--;
         if (isOver) return;
         await edit();
         if (seats) await quote(seats);
       })
-      .catch(
-        (error) => void settlement.clear(label(), previewProblem(error, seats ? update : () => change(openHall))),
-      ));
+      .catch((error) => {
+        settlement.clear(label(), previewProblem(error, seats ? update : () => change(openHall)));
+      }));
   }
 
   /** @param {Api["Exchanged"]} made */
   function showResult({ event_id, order_id }) {
     const open = link(t("exchange.done.open"), `#/events/${event_id}/orders/${order_id}`, "button primary");
     const instruction = settlement.instruction && h("p", {}, h("strong", {}, settlement.instruction));
-    [seats, isOver] = [undefined, true];
+    seats = undefined;
+    isOver = true;
     fill(
-      whole,
+      root,
       h(
         "div",
         { class: "stack", role: "status" },
         h("h3", {}, t("exchange.done")),
         instruction,
-        quiet(t("exchange.done.hint")),
+        mutedText(t("exchange.done.hint")),
       ),
       bar(open),
     );
     open.focus();
   }
 
-  const whole = h("div", { class: "stack" });
+  const root = h("div", { class: "stack" });
   settlement.onrefused = update;
   dialog(t("exchange.title"), (close) =>
     fill(
-      whole,
+      root,
       h(
         "div",
         { class: "wide split refund-exchange" },
@@ -170,14 +181,14 @@ export async function exchange(view) {
             reason,
           ],
           [settlement.confirm, button(t("cancel"), close)],
-          async (given, key) => showResult(await settlement.send(given.reason, key)),
+          async (formData, key) => showResult(await settlement.send(formData.reason, key)),
         ),
       ),
     ),
   );
-  whole.closest("dialog")?.addEventListener("close", () => {
+  root.closest("dialog")?.addEventListener("close", () => {
     isOver = true;
-    turn.then(leaveHall);
+    queue.then(leaveHall);
     // The map has taken the page's stream of live data.
     if (!page.signal.aborted) page.reload();
   });

@@ -11,7 +11,9 @@ import { seatName, t } from "../text.js";
 /** @typedef {Awaited<ReturnType<typeof newSeats>>} NewSeats */
 
 /**
- * @param {OrderView} view @param {number} eventId @param {AbortSignal} signal
+ * @param {OrderView} view
+ * @param {number} eventId
+ * @param {AbortSignal} signal
  * @param {() => Api["CaseTicket"][]} tickets The old tickets.
  * @param {(edit: () => unknown) => unknown} change Runs one edit at a time.
  * @param {() => Partial<Api["CounterHoldInput"]>} options More fields of the cart.
@@ -21,7 +23,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   const [tariff, map] = await Promise.all([get(`${path}/tariff`, signal), seatMap({ ...page, path, signal }, pick)]);
   if (tariff.currency !== currency) throw new Error(t("exchange.currency"));
   const { hall, painter, reasons } = map;
-  const [colouring, meaning] = byPrice(hall, tariff);
+  const [colouring, legendEntries] = byPrice(hall, tariff);
   const names = h("fieldset");
   /** @type {Place[]} */
   let places = [];
@@ -30,9 +32,14 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   /** @param {Place} place */
   const indexOf = ({ section, seat }) => (hall.standing[section] ? -1 : hall.first[section] + seat);
 
-  /** @param {number} seat @returns {void} */
+  /**
+   * @param {number} seat
+   * @returns {void}
+   */
   function pick(seat) {
-    const [isHouseSeat, labels, place] = [reasons.of(seat)?.house_seats, hall.nameOf(seat), hall.locate(seat)];
+    const isHouseSeat = reasons.of(seat)?.house_seats;
+    const labels = hall.nameOf(seat);
+    const place = hall.locate(seat);
     if (!painter.chosen.has(seat) && hall.state[seat] !== FREE && !isHouseSeat) return;
     change(() => {
       const others = places.filter((other) => indexOf(other) !== seat);
@@ -41,14 +48,17 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     });
   }
 
-  /** @param {Api["CounterHoldInput"]} body @returns {Promise<Api["Cart"]>} */
+  /**
+   * @param {Api["CounterHoldInput"]} body
+   * @returns {Promise<Api["Cart"]>}
+   */
   const hold = async (body) =>
     (cart = await send("POST", `${path}/counter/holds`, { ...options(), ...body, replaces: cart?.hold_id }));
 
   async function release() {
     const held = cart;
     cart = null;
-    // A hold that is not released ends by itself.
+    // A hold that is not released expires.
     if (held) await send("POST", `${path}/holds/${held.hold_id}/release`).catch(() => {});
   }
 
@@ -61,10 +71,13 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
 
   /** Holds the selection with the old tickets' types. Places of one type share a line, because a hold has few. */
   function holdSelection() {
-    /** @type {Map<string, {ticket_type: string, seats: {section: number, seat: number}[], quantity: number, section?: number}>} */
+    /**
+     * @type {Map<string, {ticket_type: string, seats: {section: number, seat: number}[], quantity: number, section?:
+     *   number}>}
+     */
     const lines = new Map();
-    tickets().forEach((ticket, at) => {
-      const { section, seat } = places[at];
+    tickets().forEach((ticket, index) => {
+      const { section, seat } = places[index];
       const ticket_type = tariff.types.find((type) => type.ticket_type === ticket.ticket_type)?.ticket_type ?? "";
       const area = hall.standing[section] ? section : undefined;
       const line = lines.get(`${area} ${ticket_type}`) ?? {
@@ -80,7 +93,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     return hold({ lines: [...lines.values()], house_seats: places.some((place) => place.isHouseSeat) });
   }
 
-  /** Shows the selection and returns it. A place too many replaces the oldest. */
+  /** Shows the selection and returns it. If it has too many seats, the oldest are dropped. */
   function selection() {
     places = places.slice(Math.max(0, places.length - tickets().length));
     painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
@@ -96,7 +109,7 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
 
   const category = select({ "aria-label": t("column.category") }, [
     ["", t("exchange.any")],
-    ...hall.categories.map(({ name }, at) => [at, name]),
+    ...hall.categories.map(({ name }, index) => [index, name]),
   ]);
   const areas = hall.areas.map(({ section }) => ({ section, seat: 0, name: hall.sections[section].name }));
   // Finding seats takes a hold, which an exchange within one performance does not need.
@@ -111,6 +124,6 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
   painter.colouring = colouring;
   addEventListener("pagehide", release, { signal });
   follow(signal, [`seats:${eventId}`], map.readers);
-  const element = [tools, legend([...meaning, ["var(--text)", t("map.chosen")]]), map.element];
+  const element = [tools, legend([...legendEntries, ["var(--text)", t("map.chosen")]]), map.element];
   return { eventId, element, names, selection, holdSelection, release };
 }

@@ -1,7 +1,7 @@
 // What the dialogs of refunds and exchanges share: the tickets, the reason, and the money.
 
 import { Problem } from "../api.js";
-import { isUnknown, problemBox, submit } from "../ask.js";
+import { isUnknownOutcome, problemBox, submit } from "../ask.js";
 import { field, fill, h, input, select } from "../dom.js";
 import { money, seatName, t } from "../text.js";
 import { line, typeName } from "../tickets.js";
@@ -10,11 +10,19 @@ import { METHODS, tillNotice } from "../till/widgets.js";
 export const reasonField = (value = "", required = true) =>
   input(t("order.reason"), "reason", { required, value, maxlength: 200 }, t("refund.reason.hint"));
 
-/** Shows why a preview failed. It changed nothing, even if its answer was lost. @param {unknown} error @param {() => unknown} again */
-export const previewProblem = (error, again) =>
-  problemBox(isUnknown(error) ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error, again);
+/**
+ * Shows why a preview failed. It changed nothing, even if its answer was lost.
+ * @param {unknown} error
+ * @param {() => unknown} retry
+ */
+export const previewProblem = (error, retry) =>
+  problemBox(isUnknownOutcome(error) ? new Problem({ reason: "NO_ANSWER", retry: "later" }) : error, retry);
 
-/** A checkbox for each ticket, all checked at first. @param {OrderView} view @param {() => unknown} onchange */
+/**
+ * A checkbox for each ticket, all checked at first.
+ * @param {OrderView} view
+ * @param {() => unknown} onchange
+ */
 export function ticketChoice({ order, tariff }, onchange) {
   const boxes = order.tickets.map(() => h("input", { type: "checkbox", checked: true }));
   const all = h("input", {
@@ -22,7 +30,7 @@ export function ticketChoice({ order, tariff }, onchange) {
     checked: true,
     onchange: () => boxes.forEach((box) => (box.checked = all.checked)),
   });
-  const rows = order.tickets.map(({ place, ticket_type, holder, price, entries }, at) => {
+  const rows = order.tickets.map(({ place, ticket_type, holder, price, entries }, index) => {
     const facts = [
       typeName(tariff, ticket_type),
       holder,
@@ -32,12 +40,15 @@ export function ticketChoice({ order, tariff }, onchange) {
     return h(
       "label",
       { class: "check" },
-      boxes[at],
+      boxes[index],
       h("span", {}, seatName(place), " ", h("small", {}, facts.filter(Boolean).join(" · "))),
     );
   });
-  const tickets = () => order.tickets.filter((_, at) => boxes[at].checked);
-  const changed = () => ((all.checked = boxes.every((box) => box.checked)), onchange());
+  const tickets = () => order.tickets.filter((_, index) => boxes[index].checked);
+  const changed = () => {
+    all.checked = boxes.every((box) => box.checked);
+    onchange();
+  };
   return {
     element: h(
       "fieldset",
@@ -55,11 +66,21 @@ export function ticketChoice({ order, tariff }, onchange) {
   };
 }
 
-/** @typedef {Pick<Api["CounterRefundInput"], "difference" | "method" | "reason">} Confirmation What the clerk adds to a quoted request. */
+/**
+ * @typedef {Pick<Api["CounterRefundInput"], "difference" | "method" | "reason">} Confirmation What the clerk adds to
+ *   a quoted request.
+ */
 
-/** @template Result @typedef {{write: (reason: string, key: string) => Promise<Result>, instruction?: string}} Request */
+/**
+ * @template Result
+ * @typedef {{write: (reason: string, key: string) => Promise<Result>, instruction?: string}} Request
+ */
 
-/** Shows the server's quote, and sends exactly the request that was quoted. @template {object} Body @template Result */
+/**
+ * Shows the server's quote, and sends exactly the request that was quoted.
+ * @template {object} Body
+ * @template Result
+ */
 export class Settlement {
   #lines = h("div", { "aria-live": "polite" });
   #payment = h("div", { class: "stack" });
@@ -75,13 +96,18 @@ export class Settlement {
   /** @type {() => unknown} */
   #again = () => {};
 
-  /** @param {OrderView} view @param {string} look @param {(body: Body) => Promise<Api["CounterQuote"]>} requestQuote @param {(body: Body & Confirmation, key: string) => Promise<Result>} commit */
-  constructor(view, look, requestQuote, commit) {
+  /**
+   * @param {OrderView} view
+   * @param {string} className
+   * @param {(body: Body) => Promise<Api["CounterQuote"]>} requestQuote
+   * @param {(body: Body & Confirmation, key: string) => Promise<Result>} commit
+   */
+  constructor(view, className, requestQuote, commit) {
     this.view = view;
     this.requestQuote = requestQuote;
     this.commit = commit;
     this.till = tillNotice(view.page);
-    this.confirm = submit("", look);
+    this.confirm = submit("", className);
     this.element = h("div", { class: "stack" }, this.#lines, this.#payment);
   }
 
@@ -90,37 +116,63 @@ export class Settlement {
     return this.#sent?.instruction;
   }
 
-  /** Disables the button, and drops quotes that are under way. @param {string} label @param {Child} [message] Replaces the amounts. */
+  /**
+   * Disables the button, and drops quotes that are under way.
+   * @param {string} label
+   * @param {Child} [message] Replaces the amounts.
+   */
   clear(label, message) {
-    [this.#request, this.#again] = [null, () => {}];
+    this.#request = null;
+    this.#again = () => {};
     fill(this.confirm, label).disabled = true;
-    if (message !== undefined) [fill(this.#lines, message).hidden, this.#payment.hidden] = [!message, true];
+    if (message !== undefined) {
+      fill(this.#lines, message).hidden = !message;
+      this.#payment.hidden = true;
+    }
     return ++this.#turn;
   }
 
-  /** Offers a request that moves no money. @param {string} label @param {Request<Result>["write"]} write */
+  /**
+   * Offers a request that moves no money.
+   * @param {string} label
+   * @param {Request<Result>["write"]} write
+   */
   offer(label, write) {
     this.clear(label, null);
-    [this.#request, this.confirm.disabled] = [() => ({ write }), false];
+    this.#request = () => ({ write });
+    this.confirm.disabled = false;
   }
 
-  /** @param {string} label @param {Body} body @returns {Promise<void>} */
+  /**
+   * @param {string} label
+   * @param {Body} body
+   * @returns {Promise<void>}
+   */
   async quote(label, body) {
-    const [turn, again] = [this.clear(label), () => this.quote(label, body)];
-    this.#again = again;
+    const requestId = this.clear(label);
+    const retry = () => this.quote(label, body);
+    this.#again = retry;
     try {
       const quote = await this.requestQuote(body);
-      if (turn === this.#turn) this.#show(label, body, quote);
+      if (requestId === this.#turn) this.#show(label, body, quote);
     } catch (error) {
-      if (turn === this.#turn) this.clear(label, previewProblem(error, again));
+      if (requestId === this.#turn) this.clear(label, previewProblem(error, retry));
     }
   }
 
-  /** @param {string} label @param {Body} body @param {Api["CounterQuote"]} quote */
+  /**
+   * @param {string} label
+   * @param {Body} body
+   * @param {Api["CounterQuote"]} quote
+   */
   #show(label, body, { difference, due, credit, refund, at_counter, kept, method: paidBy }) {
     const amount = (/** @type {number} */ minor) => money(minor, this.view.tariff);
-    /** @param {string} name @param {number} minor @param {string} [look] */
-    const row = (name, minor, look) => minor !== 0 && line(t(`refund.line.${name}`), amount(minor), look);
+    /**
+     * @param {string} name
+     * @param {number} minor
+     * @param {string} [className]
+     */
+    const row = (name, minor, className) => minor !== 0 && line(t(`refund.line.${name}`), amount(minor), className);
     fill(
       this.#lines,
       h(
@@ -141,8 +193,8 @@ export class Settlement {
       ...(due ? [] : [["", t("refund.later")]]),
     ];
     // Money that another seller holds leaves this till only if the clerk says so.
-    const usual = paidBy ?? (this.view.order.payment_reference === "exchange" ? "cash" : "");
-    const method = select({ onchange: () => (this.#chosen = method.value) }, methods, this.#chosen ?? usual);
+    const defaultMethod = paidBy ?? (this.view.order.payment_reference === "exchange" ? "cash" : "");
+    const method = select({ onchange: () => (this.#chosen = method.value) }, methods, this.#chosen ?? defaultMethod);
     fill(this.#payment, field(t(due ? "exchange.method" : "refund.method"), method), this.till).hidden =
       !due && !at_counter;
 
@@ -163,15 +215,19 @@ export class Settlement {
     };
   }
 
-  /** @param {string} reason @param {string} key */
+  /**
+   * @param {string} reason
+   * @param {string} key
+   */
   async send(reason, key) {
     if (this.#sent?.key !== key) this.#sent = this.#request && { key, ...this.#request() };
     if (!this.#sent) throw new Error(t("refund.select"));
     try {
       return await this.#sent.write(reason, key);
     } catch (error) {
-      if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason))
+      if (error instanceof Problem && ["CONFLICT", "HOLD_EXPIRED", "UNKNOWN_HOLD"].includes(error.reason)) {
         this.onrefused();
+      }
       throw error;
     }
   }

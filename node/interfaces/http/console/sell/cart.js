@@ -1,21 +1,34 @@
 // The counter's cart. Whatever is in it is held, so its price is the one that will be charged.
 
 import { newKey, send } from "../api.js";
-import { isUnknown, ofRetry } from "../ask.js";
+import { isUnknownOutcome, retryError } from "../ask.js";
 
 /** @typedef {{method?: "POST", tail?: "/counter/orders", body: Api["CounterOrderInput"]}} SaleRequest */
 /** @typedef {{method: "PUT", tail: `/holds/${string}/reservation`, body: Api["ReserveInput"]}} ReservationRequest */
-/** @typedef {{order: Api["PrintedOrder"], body: SaleRequest["body"]} | {order: null, body: Api["ReserveInput"]}} Outcome */
+/**
+ * @typedef {{order: Api["PrintedOrder"], body: SaleRequest["body"]} | {order: null, body: Api["ReserveInput"]}}
+ *   Outcome
+ */
 /** @typedef {Api["CounterHoldInput"]["lines"][number]} Line */
 /** @typedef {{section: number, seat: number, type: string}} Place */
-/** @typedef {{places: Place[], more?: Line[], codes: string[], complimentary: boolean}} Contents `more` are lines whose seats the sale finds. */
+/**
+ * @typedef {{places: Place[], more?: Line[], codes: string[], complimentary: boolean}} Contents `more` are lines
+ *   whose seats the sale finds.
+ */
 
-/** Returns whether a sale or reservation was sent from this tab and has no certain answer. @param {string} path The event. */
+/**
+ * Returns whether a sale or reservation was sent from this tab and its outcome is unknown.
+ * @param {string} path The event.
+ */
 export const isPending = (path) => sessionStorage.getItem(path) !== null;
 
-/** Notes a write in the tab, sends it, and forgets it once its outcome is certain. If one is noted already, as after a
- * reload, that one is repeated under its key and so happens once.
- * @param {Http.EventPath} path @param {SaleRequest | ReservationRequest} [write] @returns {Promise<Outcome>} A reservation has no order. */
+/**
+ * Saves a request in session storage, sends it, and deletes it once its outcome is known. If one is already saved, as
+ * after a reload, that one is retried with its idempotency key instead.
+ * @param {Http.EventPath} path
+ * @param {SaleRequest | ReservationRequest} [write]
+ * @returns {Promise<Outcome>} A reservation has no order.
+ */
 export async function settle(path, write) {
   const isRetry = isPending(path);
   if (!isRetry) sessionStorage.setItem(path, JSON.stringify({ ...write, key: newKey() }));
@@ -29,8 +42,8 @@ export async function settle(path, write) {
     sessionStorage.removeItem(path);
     return outcome;
   } catch (failure) {
-    const error = isRetry ? ofRetry(failure) : failure;
-    if (!isUnknown(error)) sessionStorage.removeItem(path);
+    const error = isRetry ? retryError(failure) : failure;
+    if (!isUnknownOutcome(error)) sessionStorage.removeItem(path);
     throw error;
   }
 }
@@ -42,14 +55,21 @@ export class Cart {
   contents = { places: [], codes: [], complimentary: false };
   /** @type {Api["Reservation"] | null} A reservation outlasts the cart that shows it. */
   reservation = null;
-  /** @type {Map<number, string>} The reason of each house seat that was picked. The map forgets it while the seat is held. */
+  /**
+   * @type {Map<number, string>} The reason of each house seat that was picked. The map forgets it while the seat is
+   *   held.
+   */
   house = new Map();
   endsAt = 0;
   /** Resolves when the changes so far are done, with whether the last one succeeded. */
   turn = Promise.resolve(true);
   #waiting = 0;
 
-  /** @param {Page} page @param {import("../hall.js").Hall} hall @param {(error?: unknown) => void} onchange */
+  /**
+   * @param {Page} page
+   * @param {import("../hall.js").Hall} hall
+   * @param {(error?: unknown) => void} onchange
+   */
   constructor({ path, signal }, hall, onchange) {
     this.path = path;
     this.hall = hall;
@@ -62,26 +82,38 @@ export class Cart {
     return this.#waiting > 0;
   }
 
-  /** Returns a seat's number in the hall, or -1 for a standing place. @param {{section: number, seat: number}} place */
+  /**
+   * Returns a seat's number in the hall, or -1 for a standing place.
+   * @param {{section: number, seat: number}} place
+   */
   indexOf = ({ section, seat }) => (this.hall.standing[section] ? -1 : this.hall.first[section] + seat);
 
-  /** Changes the hold in one step, so a refusal leaves it as it was. @param {(places: Place[]) => Partial<Contents>} edit */
+  /**
+   * Changes the hold in one step, so a refusal leaves it as it was.
+   * @param {(places: Place[]) => Partial<Contents>} edit
+   */
   change(edit) {
-    return this.#inTurn(() => this.#hold({ ...this.contents, ...edit(this.contents.places) }));
+    return this.#enqueue(() => this.#hold({ ...this.contents, ...edit(this.contents.places) }));
   }
 
-  /** Replaces the contents with seats that the sale finds. @param {Line} line */
+  /**
+   * Replaces the contents with seats that the sale finds.
+   * @param {Line} line
+   */
   fill(line) {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       // Otherwise a reservation would be overwritten, or house seats would count as available.
       if (this.reservation || this.#hasHouseSeats(this.contents.places)) await this.#release();
       await this.#hold({ ...this.contents, places: [], more: [line] });
     });
   }
 
-  /** Empties the cart, and shows a reservation in it if one is given. @param {Api["Reservation"] | null} reservation */
+  /**
+   * Empties the cart, and shows a reservation in it if one is given.
+   * @param {Api["Reservation"] | null} reservation
+   */
   reset(reservation = null) {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#release();
       this.#take(reservation?.cart ?? null, { codes: reservation?.codes ?? [], complimentary: false });
       this.reservation = reservation;
@@ -89,7 +121,7 @@ export class Cart {
   }
 
   /** @param {() => Promise<void>} work */
-  #inTurn(work) {
+  #enqueue(work) {
     this.#waiting++;
     return (this.turn = this.turn.then(async () => {
       const error = isPending(this.path) ? undefined : await work().catch((failure) => failure);
@@ -129,40 +161,41 @@ export class Cart {
     }
     const key = newKey();
     const post = () => send("POST", `${this.path}/counter/holds`, body, key);
+    /** @param {unknown} error */
+    function retryOnce(error) {
+      if (!isUnknownOutcome(error)) throw error;
+      return post().catch((second) => Promise.reject(retryError(second)));
+    }
     try {
-      this.#take(
-        await post().catch((error) =>
-          isUnknown(error) ? post().catch((again) => Promise.reject(ofRetry(again))) : Promise.reject(error),
-        ),
-        body,
-      );
+      this.#take(await post().catch(retryOnce), body);
     } catch (error) {
       // The hold may now differ from what is shown, so it must not be sold.
-      if (isUnknown(error)) await this.#release();
+      if (isUnknownOutcome(error)) await this.#release();
       throw error;
     }
   }
 
-  /** @param {Api["Cart"] | null} held @param {Omit<Contents, "places">} options */
+  /**
+   * @param {Api["Cart"] | null} held
+   * @param {Omit<Contents, "places">} options
+   */
   #take(held, { codes, complimentary }) {
     if (held?.hold_id !== this.held?.hold_id) this.reservation = null;
     const places =
-      held?.places.map(({ section, seat }, at) => ({
+      held?.places.map(({ section, seat }, index) => ({
         section,
         seat,
-        type: held.price?.tickets[at]?.ticket_type ?? "",
+        type: held.price?.tickets[index]?.ticket_type ?? "",
       })) ?? [];
-    [this.held, this.contents, this.endsAt] = [
-      held,
-      { places, codes, complimentary },
-      Date.now() + (held?.left_ms ?? 0),
-    ];
+    this.held = held;
+    this.contents = { places, codes, complimentary };
+    this.endsAt = Date.now() + (held?.left_ms ?? 0);
   }
 
   async #release() {
     const held = !this.reservation && !isPending(this.path) && this.held;
     this.#take(null, { ...this.contents, codes: [] });
-    // A hold that is not released ends by itself.
+    // A hold that is not released expires.
     if (held) await send("POST", `${this.path}/holds/${held.hold_id}/release`).catch(() => {});
   }
 }

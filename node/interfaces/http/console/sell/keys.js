@@ -1,7 +1,11 @@
 // The counter's single-key shortcuts.
 
-/** Runs the action of a key while `root` is shown. Only Escape works inside a field.
- * @param {HTMLElement} root @param {AbortSignal} signal @param {Record<string, () => unknown>} actions By key, in lower case. */
+/**
+ * Runs the action of a key while `root` is shown. Only Escape works inside a field.
+ * @param {HTMLElement} root
+ * @param {AbortSignal} signal
+ * @param {Record<string, () => unknown>} actions By key, in lower case.
+ */
 export function onKeys(root, signal, actions) {
   let previous = "";
   addEventListener(
@@ -25,8 +29,9 @@ export function onKeys(root, signal, actions) {
         (isTyped && key !== "escape") ||
         !root.isConnected ||
         document.querySelector("dialog[open]")
-      )
+      ) {
         return;
+      }
       event.preventDefault();
       if (!event.repeat) actions[key]();
     },
@@ -34,7 +39,9 @@ export function onKeys(root, signal, actions) {
   );
 }
 
-/** Types on the next page what is typed while it loads. Without its first digit, a cash amount would become a quantity. */
+/**
+ * Types on the next page what is typed while it loads. Without its first digit, a cash amount would become a quantity.
+ */
 export function typeAhead() {
   /** @type {string[]} */
   const keys = [];
@@ -47,8 +54,9 @@ export function typeAhead() {
       event.repeat ||
       event.defaultPrevented ||
       event.target instanceof HTMLInputElement
-    )
+    ) {
       return;
+    }
     event.preventDefault();
     keys.push(event.key);
   }

@@ -10,22 +10,30 @@ import { METHODS } from "../till/widgets.js";
 import { isPending, settle } from "./cart.js";
 import { askReservation } from "./reservations.js";
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {import("./cart.js").Cart} cart
- * @param {(outcome: Awaited<ReturnType<typeof settle>>) => void} ondone */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {import("./cart.js").Cart} cart
+ * @param {(outcome: Awaited<ReturnType<typeof settle>>) => void} ondone
+ */
 export function payment(page, tariff, cart, ondone) {
   const [name, email] = ["text", "email"].map((type) => h("input", { type, autocomplete: "off" }));
   const code = h("input", { autocomplete: "off", onchange: applyCodes });
   const voucher = h("input", { autocomplete: "off", onchange: readBalance });
-  const [credit, voucherProblem] = [h("div"), h("div")];
-  let [balance, balanceRead] = [0, Promise.resolve()];
+  const credit = h("div");
+  const voucherProblem = h("div");
+  let balance = 0;
+  let balanceRead = Promise.resolve();
   const method = select(
     { onchange: show },
-    METHODS.map((way) => [way, t(`till.method.${way}`)]),
+    METHODS.map((value) => [value, t(`till.method.${value}`)]),
   );
   const cash = h("input", { inputmode: "decimal", autocomplete: "off", oninput: show, onkeydown: chooseCard });
-  const [cashField, change] = [field(t("sell.tendered"), cash), h("div", { "aria-live": "polite" })];
+  const cashField = field(t("sell.tendered"), cash);
+  const change = h("div", { "aria-live": "polite" });
   const paid = h("div", { class: "pair" }, field(t("sell.paid"), method), cashField);
-  const [confirm, reserve] = [submit("", "primary large"), button(t("reserve"), askToReserve)];
+  const confirm = submit("", "primary large");
+  const reserve = button(t("reserve"), askToReserve);
   const element = form(
     [
       credit,
@@ -70,11 +78,13 @@ export function payment(page, tariff, cart, ondone) {
         balance = 0;
         fill(voucherProblem);
         if (!typed) return;
-        const answer = await send("POST", `${page.path}/counter/voucher`, { code: typed });
-        if (voucher.value.trim() === typed) balance = answer.balance;
-        if (!answer.balance) throw new Error(t("sell.voucher.bad"));
+        const response = await send("POST", `${page.path}/counter/voucher`, { code: typed });
+        if (voucher.value.trim() === typed) balance = response.balance;
+        if (!response.balance) throw new Error(t("sell.voucher.bad"));
       })
-      .catch((error) => void fill(voucherProblem, problemBox(error, readBalance)))
+      .catch((error) => {
+        fill(voucherProblem, problemBox(error, readBalance));
+      })
       .then(show);
   }
 
@@ -99,12 +109,15 @@ export function payment(page, tariff, cart, ondone) {
     if (cart.isChanging && !(await cart.turn)) return;
     await balanceRead;
     if (voucher.value.trim() && !balance) throw new Error(t("sell.voucher.bad"));
-    const [{ held }, tendered] = [cart, received()];
+    const { held } = cart;
+    const tendered = received();
     const total = payable();
     // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
-    if (!held || (shown === undefined ? total && tendered === undefined : total !== shown)) return;
-    if (tendered !== undefined && !(tendered >= (total ?? 0)))
+    const isUnconfirmed = shown === undefined ? total && tendered === undefined : total !== shown;
+    if (!held || isUnconfirmed) return;
+    if (tendered !== undefined && !(tendered >= (total ?? 0))) {
       throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
+    }
     const spent = balance && held.price?.total ? voucher.value.trim() : undefined;
     const payment_reference = cart.contents.complimentary
       ? "complimentary"
@@ -146,17 +159,18 @@ export function payment(page, tariff, cart, ondone) {
     } = cart;
     element.hidden = !held && !cart.isChanging;
     if (element.hidden || reservation !== filledFor) {
-      [name.value, email.value, cash.value, method.value] = [
-        reservation?.name ?? "",
-        reservation?.email ?? "",
-        "",
-        "cash",
-      ];
-      [voucher.value, balance, filledFor] = ["", 0, reservation];
+      name.value = reservation?.name ?? "";
+      email.value = reservation?.email ?? "";
+      cash.value = "";
+      method.value = "cash";
+      voucher.value = "";
+      balance = 0;
+      filledFor = reservation;
       fill(voucherProblem);
     }
     if (!cart.isChanging && document.activeElement !== code) code.value = codes.join(" ");
-    const [price, total] = [held?.price, payable() ?? NaN];
+    const price = held?.price;
+    const total = payable() ?? NaN;
     fill(credit, price && total < price.total && line(t("sell.voucher"), money(total - price.total, price)));
     paid.hidden = complimentary || total === 0;
     cashField.hidden = method.value !== "cash" || !tariff.currency;

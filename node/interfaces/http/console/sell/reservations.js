@@ -1,10 +1,10 @@
 // Reservations at the counter: their form, and their list with a search.
 
 import { get, now, send } from "../api.js";
-import { ask, problemBox, submit } from "../ask.js";
+import { formDialog, problemBox, submit } from "../ask.js";
 import { empty, iconButton, panel } from "../components.js";
-import { button, field, fill, h, input, quiet, refill } from "../dom.js";
-import { clockAt, momentOf, money, seatName, t, time } from "../text.js";
+import { button, field, fill, h, input, mutedText, refill } from "../dom.js";
+import { money, seatName, t, time, toLocalTime, toTimestamp } from "../text.js";
 
 const ROWS_MAX = 20;
 const SEATS_SHOWN = 3;
@@ -21,19 +21,26 @@ const folded = (text) =>
     .replace(/ß/g, "ss")
     .replace(/[^\p{L}\p{N}]/gu, "");
 
-/** Proposes half an hour before the start, but at least half an hour from now. @param {Page} page */
-function usualDeadline({ event }) {
+/**
+ * Proposes half an hour before the start, but at least half an hour from now.
+ * @param {Page} page
+ */
+function defaultDeadline({ event }) {
   const at = event.starts_at ? Date.parse(event.starts_at) - 30 * MINUTE_MS : now() + 24 * 60 * MINUTE_MS;
   return Math.max(at, now() + 30 * MINUTE_MS);
 }
 
-/** @param {Page} page @param {string} title @param {{name?: string, email?: string, phone?: string, until?: string}} known
- * @param {(body: Api["ReserveInput"], key: string) => Promise<unknown>} write */
+/**
+ * @param {Page} page
+ * @param {string} title
+ * @param {{name?: string, email?: string, phone?: string, until?: string}} known
+ * @param {(body: Api["ReserveInput"], key: string) => Promise<unknown>} write
+ */
 export function askReservation(page, title, known, write, confirm = title) {
-  ask(
+  formDialog(
     title,
     [
-      quiet(t("reserve.hint")),
+      mutedText(t("reserve.hint")),
       input(t("reserve.name"), "name", { required: true, value: known.name }),
       h(
         "div",
@@ -44,21 +51,26 @@ export function askReservation(page, title, known, write, confirm = title) {
       input(
         t("reserve.until"),
         "until",
-        { type: "datetime-local", required: true, value: clockAt(known.until ?? usualDeadline(page), page.zone) },
+        { type: "datetime-local", required: true, value: toLocalTime(known.until ?? defaultDeadline(page), page.zone) },
         t("reserve.until.hint"),
       ),
     ],
-    ({ name, phone, email, until }, key) => write({ name, phone, email, until: momentOf(until, page.zone) }, key),
+    ({ name, phone, email, until }, key) => write({ name, phone, email, until: toTimestamp(until, page.zone) }, key),
     submit(confirm),
   );
 }
 
-/** @param {Page} page @param {import("./cart.js").Cart} cart @param {(reservation: Api["Reservation"]) => unknown} collect */
+/**
+ * @param {Page} page
+ * @param {import("./cart.js").Cart} cart
+ * @param {(reservation: Api["Reservation"]) => unknown} collect
+ */
 export function reservations(page, cart, collect) {
   /** @type {Api["Reservation"][]} */
   let all = [];
   let loaded = Promise.resolve();
-  const [rows, trouble] = [h("div"), h("div")];
+  const rows = h("div");
+  const errorBox = h("div");
   const search = h("input", { type: "search", autocomplete: "off", oninput: show, onfocus: refresh, onkeydown });
   const opener = button(t("reserve.title"), () => search.focus());
 
@@ -66,13 +78,15 @@ export function reservations(page, cart, collect) {
     loaded = loaded
       .then(() => get(`${page.path}/reservations`, page.signal))
       .then(
-        (answer) => {
-          all = answer.reservations;
-          fill(trouble);
+        (response) => {
+          all = response.reservations;
+          fill(errorBox);
           fill(opener, t("reserve.count", { count: all.length }));
           show();
         },
-        (error) => void fill(trouble, problemBox(error, refresh)),
+        (error) => {
+          fill(errorBox, problemBox(error, refresh));
+        },
       );
   }
 
@@ -101,8 +115,12 @@ export function reservations(page, cart, collect) {
       phone,
       cart: { hold_id, places, price, deadline },
     } = reservation;
-    const [name, path] = [nameOf(reservation), /** @type {const} */ (`${page.path}/holds/${hold_id}`)];
-    const changed = () => (cart.held?.hold_id === hold_id && cart.reset(), refresh());
+    const name = nameOf(reservation);
+    const path = /** @type {const} */ (`${page.path}/holds/${hold_id}`);
+    const changed = () => {
+      if (cart.held?.hold_id === hold_id) cart.reset();
+      refresh();
+    };
     const edit = () =>
       askReservation(
         page,
@@ -112,9 +130,9 @@ export function reservations(page, cart, collect) {
         t("save"),
       );
     const cancel = () =>
-      ask(
+      formDialog(
         t("reserve.cancel"),
-        quiet(t("reserve.cancel.hint", { name })),
+        mutedText(t("reserve.cancel.hint", { name })),
         (_, key) => send("POST", `${path}/release`, undefined, key).then(changed),
         submit(t("reserve.cancel"), "danger"),
       );
@@ -149,17 +167,18 @@ export function reservations(page, cart, collect) {
 
   function show() {
     const found = matches();
-    const [shown, count] = [found.slice(0, ROWS_MAX), found.length - ROWS_MAX];
+    const shown = found.slice(0, ROWS_MAX);
+    const count = found.length - ROWS_MAX;
     refill(rows, [count, shown.map((it) => ({ ...it, cart: { ...it.cart, left_ms: 0 } }))], () =>
       shown.length
-        ? [h("ul", { class: "rows" }, shown.map(row)), count > 0 && quiet(t("reserve.more", { count }))]
+        ? [h("ul", { class: "rows" }, shown.map(row)), count > 0 && mutedText(t("reserve.more", { count }))]
         : empty("clock", t("reserve.none"), t("reserve.none.hint")),
     );
   }
 
   refresh();
   return {
-    element: panel({ title: t("reserve.title"), icon: "clock" }, field(t("reserve.find"), search), trouble, rows),
+    element: panel({ title: t("reserve.title"), icon: "clock" }, field(t("reserve.find"), search), errorBox, rows),
     opener,
     refresh,
   };

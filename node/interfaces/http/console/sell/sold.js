@@ -15,7 +15,12 @@ export function nextCustomer(page) {
   page.reload();
 }
 
-/** @param {Page} page @param {Api["Tariff"]} tariff @param {Api["PrintedOrder"]} order @param {Api["CounterOrderInput"]} paid */
+/**
+ * @param {Page} page
+ * @param {Api["Tariff"]} tariff
+ * @param {Api["PrintedOrder"]} order
+ * @param {Api["CounterOrderInput"]} paid
+ */
 export function sold(page, tariff, order, { total, tendered }) {
   const { order_id, price } = order;
   const next = button(t("sell.next"), () => nextCustomer(page), "primary");
@@ -40,10 +45,10 @@ export function sold(page, tariff, order, { total, tendered }) {
       printButtons(page, order_id),
       link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
       page.event.test_mode && [
-        button(
-          t("sell.scan"),
-          () => (sessionStorage.setItem("onsale-code", code), (location.hash = `${page.href}/gate`)),
-        ),
+        button(t("sell.scan"), () => {
+          sessionStorage.setItem("onsale-code", code);
+          location.hash = `${page.href}/gate`;
+        }),
         page.may("events:manage") && [rehearse(page), link(t("sell.own"), "#/new", "button")],
       ],
     ),

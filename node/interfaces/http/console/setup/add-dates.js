@@ -1,16 +1,19 @@
 // The dialog that adds performances to a series, or makes a series of one event.
 
-import { ask, submit } from "../ask.js";
+import { formDialog, submit } from "../ask.js";
 import { check, field, h, select } from "../dom.js";
-import { clockAt, t, time } from "../text.js";
+import { t, time, toLocalTime } from "../text.js";
 import { dateFields } from "./date-fields.js";
 import { addDates, showNotes } from "./performances.js";
 
-/** @param {Page} page @param {import("./performances.js").Performance[]} performances */
+/**
+ * @param {Page} page
+ * @param {import("./performances.js").Performance[]} performances
+ */
 export function askForDates(page, performances) {
   const zone = performances[0].time_zone || "UTC";
   const known = performances.flatMap(({ event_id, starts_at }) => (starts_at ? [{ event_id, starts_at }] : []));
-  const dates = dateFields(known.map(({ starts_at }) => clockAt(starts_at, zone)));
+  const dates = dateFields(known.map(({ starts_at }) => toLocalTime(starts_at, zone)));
   const originals = select(
     { name: "original", required: true },
     known.map((one) => [one.event_id, time(one.starts_at, zone, "start")]),
@@ -23,7 +26,7 @@ export function askForDates(page, performances) {
     field(t("series.original"), originals, t("series.original.hint")),
     performances.some(({ sale_opens_at }) => sale_opens_at) && check(t("series.fixed"), "fixed", true),
   );
-  ask(
+  formDialog(
     t("series.add"),
     fields,
     async ({ original, fixed }) => {

@@ -1,9 +1,9 @@
 // What an event or a series still needs, where to add it, and the button that puts it on sale.
 
 import { get } from "../api.js";
-import { action, ask, submit } from "../ask.js";
+import { action, formDialog, submit } from "../ask.js";
 import { badge, callout, copyable, panel } from "../components.js";
-import { button, h, link, meter, quiet } from "../dom.js";
+import { button, h, link, meter, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { detail, language, t, time } from "../text.js";
 import { askForDates } from "./add-dates.js";
@@ -13,18 +13,27 @@ import { changeAll, isScheduled, isUpcoming, pathOf } from "./performances.js";
 import { leaveTestMode } from "./test-mode.js";
 
 /** @typedef {import("./performances.js").Performance} Performance */
-/** @typedef {{name: string, icon: string, state: "done" | "missing" | "optional", text: string, control?: Child}} Item */
+/**
+ * @typedef {{name: string, icon: string, state: "done" | "missing" | "optional", text: string, control?: Child}} Item
+ */
 
 const READS_AT_ONCE = 4;
 
 /** @param {string[]} names */
 const listed = (names) => new Intl.ListFormat(language).format(names);
 
-/** Returns the address of a settings form that leads back here. @param {string} tab @param {Performance} performance */
+/**
+ * Returns the address of a settings form that leads back here.
+ * @param {string} tab
+ * @param {Performance} performance
+ */
 const settingsLink = (tab, { organiser }) =>
   `#/settings/${tab}?${new URLSearchParams({ organiser, then: location.hash })}`;
 
-/** @param {Performance[]} performances @param {AbortSignal} signal */
+/**
+ * @param {Performance[]} performances
+ * @param {AbortSignal} signal
+ */
 async function readFacts(performances, signal) {
   /** @type {Api["Checklist"][]} */
   const facts = [];
@@ -40,28 +49,44 @@ async function readFacts(performances, signal) {
   return facts;
 }
 
-/** @param {Page} page @param {Performance[]} performances @param {Api["Checklist"][]} facts @returns {Item[]} */
+/**
+ * @param {Page} page
+ * @param {Performance[]} performances
+ * @param {Api["Checklist"][]} facts
+ * @returns {Item[]}
+ */
 function items(page, performances, facts) {
-  const [[first], [{ has_mail_server, missing_legal, payment_providers }]] = [performances, facts];
+  const [first] = performances;
+  const [{ has_mail_server, missing_legal, payment_providers }] = facts;
   /** @param {(facts: Api["Checklist"]) => unknown} test */
-  const where = (test) => performances.filter((_, at) => test(facts[at]));
-  /** Adds how many performances a sentence is about, unless it is about all. @param {string} text @param {Performance[]} some */
+  const where = (test) => performances.filter((_, index) => test(facts[index]));
+  /**
+   * Adds how many performances a sentence is about, unless it is about all.
+   * @param {string} text
+   * @param {Performance[]} some
+   */
   const about = (text, some) =>
     some.length < performances.length ? t("checklist.some", { text, count: some.length }) : text;
-  /** @param {string} label @param {string} tab @param {Performance[]} some */
-  const toForm = (label, tab, [one = first], look = "") =>
-    link(t(label), `#/events/${one.event_id}/prices?tab=${tab}`, `button ${look}`);
-  /** @param {string} label @param {string} tab */
+  /**
+   * @param {string} label
+   * @param {string} tab
+   * @param {Performance[]} some
+   */
+  const toForm = (label, tab, [one = first], className = "") =>
+    link(t(label), `#/events/${one.event_id}/prices?tab=${tab}`, `button ${className}`);
+  /**
+   * @param {string} label
+   * @param {string} tab
+   */
   const toSettings = (label, tab) => link(t(label), settingsLink(tab, first), "button");
 
-  const [unpriced, gaps] = [where(({ currency }) => !currency), where(({ unpriced_bands }) => unpriced_bands.length)];
+  const unpriced = where(({ currency }) => !currency);
+  const gaps = where(({ unpriced_bands }) => unpriced_bands.length);
   const bands = [...new Set(facts.flatMap(({ unpriced_bands }) => unpriced_bands))];
   const unpaid = where((one) => !one.is_free && !one.payment_providers.length);
-  const [silent, tests, final] = [
-    where((one) => !one.sends_email),
-    where((one) => one.test_mode),
-    where((one) => !one.has_refund_rule),
-  ];
+  const silent = where((one) => !one.sends_email);
+  const tests = where((one) => one.test_mode);
+  const final = where((one) => !one.has_refund_rule);
   const isDescribed = performances.every(({ listing }) =>
     Object.values(listing.texts).some(({ description }) => description),
   );
@@ -163,13 +188,17 @@ const row = ({ name, icon: symbol, state, text, control }) =>
           ? h("span", { class: "unseen" }, t("checklist.done"))
           : badge(t(`checklist.${state}`), state === "missing" ? "warn" : ""),
       ),
-      quiet(text),
+      mutedText(text),
     ),
     control,
   );
 
-/** Publishes and opens performances. If real ones lack anything, it asks first. @param {Page} page @param {Performance[]} performances
- * @param {import("./performances.js").Change} change */
+/**
+ * Publishes and opens performances. If real ones lack anything, it asks first.
+ * @param {Page} page
+ * @param {Performance[]} performances
+ * @param {import("./performances.js").Change} change
+ */
 export async function putOnSale(
   page,
   performances,
@@ -180,7 +209,7 @@ export async function putOnSale(
   const missing = items(page, performances, facts).filter(({ state }) => state === "missing");
   const open = () => changeAll(page, performances, change);
   if (!missing.length || facts.every(({ test_mode }) => test_mode)) return open();
-  ask(
+  formDialog(
     t("launch.incomplete"),
     missing.map(({ name, text }) => callout("warn", h("strong", {}, t(`checklist.${name}`)), h("p", {}, text))),
     open,
@@ -188,7 +217,11 @@ export async function putOnSale(
   );
 }
 
-/** @param {Page} page @param {Performance[]} performances @param {Api["Checklist"][]} facts */
+/**
+ * @param {Page} page
+ * @param {Performance[]} performances
+ * @param {Api["Checklist"][]} facts
+ */
 function launch(page, performances, facts) {
   const shown = Math.max(
     0,
@@ -199,7 +232,8 @@ function launch(page, performances, facts) {
     (one) => isUpcoming(one) && (one.listing.draft || !(one.phase === "open" || isScheduled(one))),
   );
   const scheduled = performances.find(isScheduled);
-  const [isTest, isPriced] = [facts.every(({ test_mode }) => test_mode), facts.every(({ currency }) => currency)];
+  const isTest = facts.every(({ test_mode }) => test_mode);
+  const isPriced = facts.every(({ currency }) => currency);
   const stage = waiting.length
     ? "ready"
     : performances.some(({ phase }) => phase === "open")
@@ -217,7 +251,7 @@ function launch(page, performances, facts) {
   const href = preview_url ?? shop_url;
   return panel(
     { title: t(`launch.${stage}`), icon: "shop" },
-    quiet(
+    mutedText(
       t(
         stage === "ready" && !isPriced
           ? "launch.unpriced"
@@ -254,7 +288,10 @@ function launch(page, performances, facts) {
   );
 }
 
-/** @param {Page} page @param {Performance[]} all One event, or the performances of a series. */
+/**
+ * @param {Page} page
+ * @param {Performance[]} all One event, or the performances of a series.
+ */
 export async function checklist(page, all) {
   const performances = all.some(isUpcoming) ? all.filter(isUpcoming) : all.filter(({ phase }) => phase !== "cancelled");
   if (!performances.length) return callout("", t("checklist.cancelled"));

@@ -2,8 +2,8 @@
 
 import { now } from "../api.js";
 import { iconButton, segmented } from "../components.js";
-import { bar, button, field, fill, h, input, quiet, refill } from "../dom.js";
-import { language, momentOf, t, time } from "../text.js";
+import { bar, button, field, fill, h, input, mutedText, refill } from "../dom.js";
+import { language, t, time, toTimestamp } from "../text.js";
 import { DATES_MAX, expand, weekday } from "./repetition.js";
 
 const WEEK = [0, 1, 2, 3, 4, 5, 6];
@@ -11,7 +11,10 @@ const WEEK = [0, 1, 2, 3, 4, 5, 6];
 /** @param {string} clock */
 const clockText = (clock) => time(`${clock}Z`, "UTC", "start");
 
-/** @param {string} legend @param {string} name */
+/**
+ * @param {string} legend
+ * @param {string} name
+ */
 function weekdayPicker(legend, name) {
   const names = new Intl.DateTimeFormat(language, { weekday: "short", timeZone: "UTC" });
   // 1 January 2024 was a Monday.
@@ -36,8 +39,11 @@ function weekdayPicker(legend, name) {
 
 /** @param {string[]} taken The start times that the series has already. */
 export function dateFields(taken = []) {
-  const [summary, list, restore] = [h("strong", { role: "status" }), h("ul", { class: "setup-dates" }), h("span")];
-  const [weekdays, intervalLabel] = [weekdayPicker(t("dates.weekdays"), "day"), h("span")];
+  const summary = h("strong", { role: "status" });
+  const list = h("ul", { class: "setup-dates" });
+  const restore = h("span");
+  const weekdays = weekdayPicker(t("dates.weekdays"), "day");
+  const intervalLabel = h("span");
   const ruleFields = h(
     "fieldset",
     { class: "form" },
@@ -109,8 +115,9 @@ export function dateFields(taken = []) {
     const isRule = every !== "once";
     if (!start) return { starts: [], error: t("dates.needs.start") };
     if (isRule && !(Number(count) > 0) && !until) return { starts: [], error: t("dates.needs.end") };
-    if (isRule && Boolean(matinee) !== ticked("matinee").length > 0)
+    if (isRule && Boolean(matinee) !== ticked("matinee").length > 0) {
       return { starts: [], error: t("dates.needs.matinee") };
+    }
     const starts = expand({
       start,
       every,
@@ -134,16 +141,18 @@ export function dateFields(taken = []) {
 
   /** @param {Event} [event] */
   function update(event) {
-    const [every, except] = [control("every", ":checked").value, control("except").value];
+    const every = control("every", ":checked").value;
+    const except = control("except").value;
     // The weekday follows the start until the user chooses days.
     if (weekdays.contains(/** @type {Node} */ (event?.target ?? null))) control("own-days").value = "yes";
-    if (!control("own-days").value)
+    if (!control("own-days").value) {
       for (const day of WEEK) control(`day-${day}`).checked = day === weekday(control("start").value);
+    }
     ruleFields.hidden = ruleFields.disabled = every === "once";
     weekdays.hidden = every !== "week";
     fill(intervalLabel, every !== "once" && t(`dates.interval.${every}`));
     const { starts, error } = read();
-    fill(summary, error ? quiet(error) : t("dates.total", { count: starts.length }));
+    fill(summary, error ? mutedText(error) : t("dates.total", { count: starts.length }));
     fill(restore, except && bar(button(t("dates.restore"), () => setExceptions(""), "ghost small")));
     list.hidden = !starts.length;
     refill(list, starts, () =>
@@ -160,11 +169,14 @@ export function dateFields(taken = []) {
     );
   }
 
-  /** Returns the start times, or throws what is wrong with them. @param {string} zone */
+  /**
+   * Returns the start times, or throws what is wrong with them.
+   * @param {string} zone
+   */
   function checked(zone) {
     const { starts, error } = read();
     if (error) throw new Error(error);
-    const past = starts.find((clock) => Date.parse(momentOf(clock, zone)) < now());
+    const past = starts.find((clock) => Date.parse(toTimestamp(clock, zone)) < now());
     if (past) throw new Error(t("dates.past", { date: clockText(past) }));
     return starts;
   }

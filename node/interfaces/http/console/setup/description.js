@@ -1,50 +1,59 @@
 // The dialog for the name, description and picture of one or more performances. It saves only what was changed.
 
 import { get, send } from "../api.js";
-import { ask, notify, partly, submit } from "../ask.js";
-import { field, h, input, quiet } from "../dom.js";
+import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
+import { field, h, input, mutedText } from "../dom.js";
 import { uploadPicture } from "../picture.js";
 import { language, t } from "../text.js";
 import { pathOf } from "./performances.js";
 
-/** @param {Page} page @param {import("./performances.js").Performance[]} performances */
+/**
+ * @param {Page} page
+ * @param {import("./performances.js").Performance[]} performances
+ */
 export function describe(page, performances) {
   const [first] = performances;
   const tags = [...new Set([language, "en", "zh"])];
-  const areas = tags.map((tag, at) =>
+  const areas = tags.map((tag, index) =>
     h(
       "textarea",
-      { rows: at ? 3 : 6, class: "prose", lang: tag, maxlength: 4000 },
+      { rows: index ? 3 : 6, class: "prose", lang: tag, maxlength: 4000 },
       first.listing.texts[tag]?.description,
     ),
   );
   const file = h("input", { type: "file", accept: "image/*" });
   const cover = first.listing.media.find(({ upload }) => upload);
   const fields = [
-    performances.length > 1 && quiet(t("describe.all", { count: performances.length })),
+    performances.length > 1 && mutedText(t("describe.all", { count: performances.length })),
     input(t("event.name"), "name", { required: true, maxlength: 200, value: first.name }),
-    tags.map((tag, at) => field(t(`describe.${tag}`), areas[at])),
+    tags.map((tag, index) => field(t(`describe.${tag}`), areas[index])),
     cover && h("img", { class: "setup-cover", src: `/v1/uploads/${cover.upload}`, alt: "" }),
     field(t("describe.picture"), file, t("describe.picture.hint")),
   ];
 
-  /** @param {Http.EventPath} path @param {string} name @param {string} [upload] */
+  /**
+   * @param {Http.EventPath} path
+   * @param {string} name
+   * @param {string} [upload]
+   */
   async function save(path, name, upload) {
     const listing = await get(`${path}/listing`);
-    areas.forEach(({ value, defaultValue }, at) => {
-      if (value !== defaultValue) listing.texts[tags[at]] = { ...listing.texts[tags[at]], description: value };
+    areas.forEach(({ value, defaultValue }, index) => {
+      if (value !== defaultValue) listing.texts[tags[index]] = { ...listing.texts[tags[index]], description: value };
     });
     const others = listing.media.filter((medium) => !medium.upload || ![cover?.upload, upload].includes(medium.upload));
     await send("PUT", `${path}/listing`, { ...listing, media: upload ? [{ upload }, ...others] : listing.media });
-    if (name !== first.name) await send("PATCH", path, { name }).catch(partly);
+    if (name !== first.name) await send("PATCH", path, { name }).catch(rethrowPartial);
   }
 
-  ask(
+  formDialog(
     t("checklist.description"),
     fields,
     async ({ name }) => {
       const upload = file.files?.[0] && (await uploadPicture(file.files[0], first.organiser));
-      for (const one of performances) await save(pathOf(one), name, upload).catch(one === first ? null : partly);
+      for (const one of performances) {
+        await save(pathOf(one), name, upload).catch(one === first ? null : rethrowPartial);
+      }
       notify(t("saved"));
       await page.reload();
     },

@@ -1,22 +1,31 @@
 // The dialog that chooses the payment accounts of an event, or of all performances of a series.
 
 import { get, send, stepKey } from "../api.js";
-import { ask, notify, partly, submit } from "../ask.js";
-import { check, h, link, quiet } from "../dom.js";
+import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
+import { check, h, link, mutedText } from "../dom.js";
 import { t } from "../text.js";
 import { titleOf } from "./payment-account.js";
 import { pathOf } from "./performances.js";
 
-/** Returns the address of an organiser's accounts, with a way back. @param {string} organiser */
+/**
+ * Returns the address of an organiser's accounts, with a way back.
+ * @param {string} organiser
+ */
 const accountsLink = (organiser) => `#/payment-accounts?${new URLSearchParams({ organiser, then: location.hash })}`;
 
-/** @param {Page} page @param {import("./performances.js").Performance[]} performances */
+/**
+ * @param {Page} page
+ * @param {import("./performances.js").Performance[]} performances
+ */
 export async function chooseAccounts(page, performances) {
   const { organiser, accounts, available, is_bound } = await get(
     `${pathOf(performances[0])}/payment-accounts`,
     page.signal,
   );
-  if (!available.length) return void (location.hash = accountsLink(organiser));
+  if (!available.length) {
+    location.hash = accountsLink(organiser);
+    return;
+  }
   const own = await get(`/v1/payment-accounts?${new URLSearchParams({ organiser })}`, page.signal);
   const titles = new Map(own.accounts.map((one) => [one.name, titleOf(one)]));
   const names = [...new Set([...accounts, ...available])];
@@ -27,22 +36,22 @@ export async function chooseAccounts(page, performances) {
     h(
       "div",
       { class: "form" },
-      names.map((name, at) =>
-        check(`${titles.get(name) ?? t("accounts.server")} (${name})`, `account-${at}`, accounts.includes(name)),
+      names.map((name, index) =>
+        check(`${titles.get(name) ?? t("accounts.server")} (${name})`, `account-${index}`, accounts.includes(name)),
       ),
     ),
   );
   const follows = check(t("accounts.choose.default"), "follows", !is_bound);
   follows.onchange = () => (list.disabled = !list.disabled);
-  ask(
+  formDialog(
     t("accounts.choose"),
-    [quiet(t("accounts.choose.hint")), follows, list, h("p", {}, link(t("accounts.add"), accountsLink(organiser)))],
-    async (given, key) => {
-      const chosen = names.filter((_, at) => given[`account-${at}`]);
-      if (!given.follows && !chosen.length) throw new Error(t("accounts.choose.none"));
+    [mutedText(t("accounts.choose.hint")), follows, list, h("p", {}, link(t("accounts.add"), accountsLink(organiser)))],
+    async (formData, key) => {
+      const chosen = names.filter((_, index) => formData[`account-${index}`]);
+      if (!formData.follows && !chosen.length) throw new Error(t("accounts.choose.none"));
       for (const [at, one] of performances.entries()) {
         await send("PUT", `${pathOf(one)}/payment-accounts`, { accounts: chosen }, stepKey(key, at + 1)).catch(
-          at ? partly : null,
+          at ? rethrowPartial : null,
         );
       }
       notify(t("saved"));

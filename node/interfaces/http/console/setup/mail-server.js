@@ -1,9 +1,9 @@
 // The form for an organiser's mail server. Settings are saved only after a test email has gone through them.
 
 import { get, send, stepKey } from "../api.js";
-import { ask, form, submit } from "../ask.js";
+import { form, formDialog, submit } from "../ask.js";
 import { callout, panel } from "../components.js";
-import { button, field, fill, h, input, quiet, select, values } from "../dom.js";
+import { button, field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { language, t } from "../text.js";
 
 /** @type {Record<string, string>} The usual port for each kind of encryption. */
@@ -20,7 +20,11 @@ const ADVICE = [
   [/^cannot send/, "connection"],
 ];
 
-/** Puts advice before the server's own words. @param {Error} error @returns {never} */
+/**
+ * Puts advice before the server's own words.
+ * @param {Error} error
+ * @returns {never}
+ */
 function explain(error) {
   const kind = ADVICE.find(([pattern]) => pattern.test(error.message))?.[1];
   throw kind
@@ -44,13 +48,14 @@ export async function mailServerForm({ page, query, saved }) {
     Object.keys(PORTS).map((kind) => [kind, t(`smtp.security.${kind}`)]),
     server?.security,
   );
-  security.oninput = () => void (Object.values(PORTS).includes(port.value) && (port.value = PORTS[security.value]));
-  port.oninput = () =>
-    void (security.value = ["tls", "starttls"].find((kind) => PORTS[kind] === port.value) ?? security.value);
-  const [password, passwordHint] = [
-    h("input", { name: "password", type: "password", autocomplete: "new-password" }),
-    h("small"),
-  ];
+  security.oninput = () => {
+    if (Object.values(PORTS).includes(port.value)) port.value = PORTS[security.value];
+  };
+  port.oninput = () => {
+    security.value = ["tls", "starttls"].find((kind) => PORTS[kind] === port.value) ?? security.value;
+  };
+  const password = h("input", { name: "password", type: "password", autocomplete: "new-password" });
+  const passwordHint = h("small");
   const plain = { maxlength: 200, autocapitalize: "off", spellcheck: "false" };
   const host = h("input", {
     ...plain,
@@ -67,9 +72,9 @@ export async function mailServerForm({ page, query, saved }) {
     port.dispatchEvent(new Event("input", { bubbles: true }));
   };
   const remove = () =>
-    ask(
+    formDialog(
       t("smtp.remove"),
-      quiet(t("smtp.remove.hint")),
+      mutedText(t("smtp.remove.hint")),
       (_, key) => send("DELETE", `/v1/mail-server${query}`, undefined, key).then(() => saved(t("saved"))),
       submit(t("smtp.remove"), "danger"),
     );
@@ -118,13 +123,13 @@ export async function mailServerForm({ page, query, saved }) {
   );
 
   function showPassword() {
-    const given = values(element);
+    const formData = values(element);
     const isKept =
       server?.username &&
       /** @type {const} */ (["host", "port", "security", "username"]).every(
-        (name) => given[name] === String(server[name]),
+        (name) => formData[name] === String(server[name]),
       );
-    password.required = Boolean(given.username) && !isKept;
+    password.required = Boolean(formData.username) && !isKept;
     fill(passwordHint, t(isKept ? "smtp.password.kept" : "smtp.password.hint"));
   }
   element.addEventListener("input", showPassword);

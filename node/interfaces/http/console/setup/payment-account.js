@@ -1,14 +1,16 @@
 // The dialog that connects or changes a payment account. Secrets are sent once, and never come back.
 
 import { newKey, send, url } from "../api.js";
-import { ask, notify, problemBox, submit } from "../ask.js";
+import { formDialog, notify, problemBox, submit } from "../ask.js";
 import { callout, copyable } from "../components.js";
-import { button, check, field, fill, h, input, quiet, select, values } from "../dom.js";
+import { button, check, field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { has, t } from "../text.js";
 
 const STRIPE = { secret_key: "secret", webhook_secret: "secret", api: "https://api.stripe.com" };
 
-/** @type {Record<string, Record<string, string>>} Each kind's settings, with the type of control or the live address. */
+/**
+ * @type {Record<string, Record<string, string>>} Each kind's settings, with the type of control or the live address.
+ */
 const KINDS = {
   stripe: STRIPE,
   paypal: {
@@ -67,10 +69,13 @@ export const isConnect = (kind) => kind.startsWith("stripe_");
 /** @param {Api["PaymentAccount"]} account */
 export const titleOf = ({ label, kind }) => label || t(`accounts.kind.${kind}`);
 
-/** @param {string} kind @param {string} address */
+/**
+ * @param {string} kind
+ * @param {string} address
+ */
 export const webhook = (kind, address) =>
   kind in WEBHOOK_EVENTS && [
-    quiet(
+    mutedText(
       t(kind === "stripe_platform" ? "accounts.webhook.platform" : "accounts.webhook", {
         events: WEBHOOK_EVENTS[kind],
       }),
@@ -78,7 +83,11 @@ export const webhook = (kind, address) =>
     copyable(address),
   ];
 
-/** A button that runs a connection test. @param {HTMLElement} outcome Shows the result. @param {() => Promise<unknown> | false} test */
+/**
+ * A button that runs a connection test.
+ * @param {HTMLElement} outcome Shows the result.
+ * @param {() => Promise<unknown> | false} test
+ */
 export function testButton(outcome, test) {
   const control = button(t("accounts.test"), async () => {
     const running = !control.ariaBusy && test();
@@ -109,10 +118,17 @@ export function testButton(outcome, test) {
   return control;
 }
 
-/** @param {string} name @param {string} type @param {string[]} platforms @param {Api["PaymentAccount"]} [known] */
+/**
+ * @param {string} name
+ * @param {string} type
+ * @param {string[]} platforms
+ * @param {Api["PaymentAccount"]} [known]
+ */
 function control(name, type, platforms, known) {
   const key = `accounts.field.${name}`;
-  const [label, value, hint] = [t(key), known?.settings[name], has(`${key}.hint`) ? t(`${key}.hint`) : undefined];
+  const label = t(key);
+  const value = known?.settings[name];
+  const hint = has(`${key}.hint`) ? t(`${key}.hint`) : undefined;
   const plain = { autocapitalize: "off", spellcheck: "false" };
   const secret = { ...plain, required: !known, placeholder: known && t("accounts.kept") };
   switch (type) {
@@ -149,7 +165,12 @@ function control(name, type, platforms, known) {
   }
 }
 
-/** @param {Page} page @param {Api["PaymentAccounts"]} list @param {string} organiser @param {Api["PaymentAccount"]} [known] */
+/**
+ * @param {Page} page
+ * @param {Api["PaymentAccounts"]} list
+ * @param {string} organiser
+ * @param {Api["PaymentAccount"]} [known]
+ */
 export function editAccount(page, { platforms, public_url }, organiser, known) {
   const kinds = Object.keys(KINDS).filter((one) =>
     one === "stripe_connect" ? platforms?.length : platforms || !isConnect(one),
@@ -165,11 +186,9 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     value: known?.public_url ?? (public_url || url("/").slice(0, -1)),
     oninput: showWebhook,
   });
-  const [fields, address, outcome] = [
-    h("div", { class: "form" }),
-    h("div", { class: "form" }),
-    h("div", { role: "status" }),
-  ];
+  const fields = h("div", { class: "form" });
+  const address = h("div", { class: "form" });
+  const outcome = h("div", { role: "status" });
   // The provider wants the webhook's address before it gives out the secret, so the name must survive a closed dialog.
   const draft = `onsale-payment-account ${organiser}`;
   const suffix = localStorage.getItem(draft) ?? newKey().slice(-6);
@@ -187,17 +206,20 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     fill(outcome);
     showWebhook();
   }
-  /** @param {Record<string, string>} given @returns {Api["PaymentAccountFormInput"]} */
-  const body = (given) => ({
+  /**
+   * @param {Record<string, string>} formData
+   * @returns {Api["PaymentAccountFormInput"]}
+   */
+  const body = (formData) => ({
     organiser: kind.value === "stripe_platform" ? "" : organiser,
     kind: kind.value,
-    label: given.label,
-    public_url: given.public_url,
-    requests_per_s: given.requests_per_s ? Number(given.requests_per_s) : undefined,
+    label: formData.label,
+    public_url: formData.public_url,
+    requests_per_s: formData.requests_per_s ? Number(formData.requests_per_s) : undefined,
     settings: Object.fromEntries(
       Object.entries(KINDS[kind.value]).map(([setting, type]) => [
         setting,
-        ["on", "off"].includes(type) ? setting in given : given[setting],
+        ["on", "off"].includes(type) ? setting in formData : formData[setting],
       ]),
     ),
   });
@@ -206,10 +228,10 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
     send("POST", `${pathOf(name())}/test`, body(values(/** @type {HTMLFormElement} */ (base.form))));
 
   showFields();
-  ask(
+  formDialog(
     known ? titleOf(known) : t("accounts.add"),
     [
-      known && quiet(t("accounts.edit.hint")),
+      known && mutedText(t("accounts.edit.hint")),
       h(
         "div",
         { class: "pair" },
@@ -236,9 +258,9 @@ export function editAccount(page, { platforms, public_url }, organiser, known) {
       ),
       outcome,
     ],
-    async (given, key) => {
+    async (formData, key) => {
       if (!known && localStorage.getItem(draft) !== suffix) throw new Error(t("accounts.stale"));
-      await send("PUT", pathOf(name()), body(given), key);
+      await send("PUT", pathOf(name()), body(formData), key);
       if (!known) localStorage.removeItem(draft);
       notify(t("saved"));
       await page.reload();

@@ -1,11 +1,14 @@
 // Reads and changes several performances at once. An event outside any series counts as its only performance.
 
 import { Problem, get, now, send } from "../api.js";
-import { notify, tell } from "../ask.js";
+import { notify, showMessage } from "../ask.js";
 import { h } from "../dom.js";
 import { detail, t } from "../text.js";
 
-/** @typedef {Pick<Api["CatalogueEvent"], "event_id" | "name" | "organiser" | "phase" | "test_mode" | "listing"> & Partial<Api["CatalogueEvent"]>} Performance */
+/**
+ * @typedef {Pick<Api["CatalogueEvent"], "event_id" | "name" | "organiser" | "phase" | "test_mode" | "listing"> &
+ *   Partial<Api["CatalogueEvent"]>} Performance
+ */
 /** @typedef {{published?: boolean, state?: "open" | "paused" | "closed", leave_test_mode?: boolean}} Change */
 
 /** @param {{event_id: number}} event */
@@ -14,11 +17,18 @@ export const pathOf = ({ event_id }) => /** @type {const} */ (`/v1/events/${even
 /** @param {Performance} performance */
 export const isUpcoming = ({ phase }) => phase !== "closed" && phase !== "cancelled";
 
-/** Returns whether a sales window or a waiting room will open the sale. @param {Performance} performance */
+/**
+ * Returns whether a sales window or a waiting room will open the sale.
+ * @param {Performance} performance
+ */
 export const isScheduled = ({ phase, sale_opens_at }) =>
   phase === "announced" && Date.parse(sale_opens_at ?? "") > now();
 
-/** Returns the performances of a series, the earliest first. @param {number | string} seriesId @param {AbortSignal} signal */
+/**
+ * Returns the performances of a series, the earliest first.
+ * @param {number | string} seriesId
+ * @param {AbortSignal} signal
+ */
 export async function ofSeries(seriesId, signal) {
   /** @type {Api["CatalogueEvent"][]} */
   const all = [];
@@ -30,7 +40,11 @@ export async function ofSeries(seriesId, signal) {
   }
 }
 
-/** Returns the page's event as a performance. @param {Page} page @returns {Performance} */
+/**
+ * Returns the page's event as a performance.
+ * @param {Page} page
+ * @returns {Performance}
+ */
 export const ofPage = ({ event, listing }) => ({
   ...event,
   listing,
@@ -40,8 +54,10 @@ export const ofPage = ({ event, listing }) => ({
   phase: event.cancelled ? "cancelled" : event.phase,
 });
 
-/** Repeats a request on a series until it has reached every performance. Returns its notes.
- * @param {(pending: number[] | null) => Promise<Api["SeriesResult"]>} request */
+/**
+ * Repeats a request on a series until it has reached every performance. Returns its notes.
+ * @param {(pending: number[] | null) => Promise<Api["SeriesResult"]>} request
+ */
 async function complete(request) {
   /** @type {Set<string>} */
   const notes = new Set();
@@ -50,8 +66,9 @@ async function complete(request) {
   for (;;) {
     const { performances, warnings } = await request(pending);
     // The notes of a copy repeat the warnings about the original's files.
-    for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))])
+    for (const note of [...warnings, ...performances.flatMap((one) => (one.outcome === "created" ? [] : one.notes))]) {
       notes.add(note);
+    }
     const failure = performances.find(({ error }) => error)?.error;
     if (failure) throw Object.assign(new Problem(failure), { isPartial: true });
     pending = performances.filter(({ outcome }) => outcome === "pending").map(({ event_id }) => Number(event_id));
@@ -60,36 +77,54 @@ async function complete(request) {
   }
 }
 
-/** Copies an event to start times by the venue's clocks. @param {{event_id: number}} original @param {string[]} dates */
+/**
+ * Copies an event to start times in the venue's time zone.
+ * @param {{event_id: number}} original
+ * @param {string[]} dates
+ */
 export const addDates = (original, dates, fixed_sale_dates = false) =>
   complete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
 
-/** @param {Performance} performance @param {Change} change @returns {Promise<string[]>} */
+/**
+ * @param {Performance} performance
+ * @param {Change} change
+ * @returns {Promise<string[]>}
+ */
 async function changeOne(performance, { published, state, leave_test_mode }) {
   const path = pathOf(performance);
   if (leave_test_mode) return (await send("POST", `${path}/leave-test-mode`)).warnings;
   const [{ phase }, listing] = await Promise.all([get(path), get(`${path}/listing`)]);
-  if (state === "open" && phase !== "open" && !isScheduled(performance))
+  if (state === "open" && phase !== "open" && !isScheduled(performance)) {
     await send("POST", `${path}/${phase === "paused" ? "resume" : "open"}`);
+  }
   if (published === listing.draft) await send("PUT", `${path}/listing`, { ...listing, draft: !published });
   return [];
 }
 
-/** Shows notes from the server once the next page has opened. @param {string[]} notes */
+/**
+ * Shows notes from the server once the next page has opened.
+ * @param {string[]} notes
+ */
 export function showNotes(notes) {
-  if (notes.length)
+  if (notes.length) {
     addEventListener(
       "opened",
       () =>
-        tell(
+        showMessage(
           t("series.notes"),
           notes.map((note) => h("p", {}, detail(note))),
         ),
       { once: true },
     );
+  }
 }
 
-/** Changes performances and reloads the page. It is safe to repeat. @param {Page} page @param {Performance[]} performances @param {Change} change */
+/**
+ * Changes performances and reloads the page. It is safe to repeat.
+ * @param {Page} page
+ * @param {Performance[]} performances
+ * @param {Change} change
+ */
 export async function changeAll(page, performances, change) {
   const [first] = performances;
   showNotes(

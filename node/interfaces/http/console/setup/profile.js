@@ -3,7 +3,7 @@
 import { get, send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
 import { panel, segmented } from "../components.js";
-import { bar, button, field, fill, h, input, quiet, values } from "../dom.js";
+import { bar, button, field, fill, h, input, mutedText, values } from "../dom.js";
 import { icon } from "../icons.js";
 import { language, t } from "../text.js";
 
@@ -12,7 +12,10 @@ import { language, t } from "../text.js";
 const DEFAULT_COLOUR = "#5b34e0";
 const LOGO_BYTES_MAX = 256 << 10;
 
-/** Returns a logo as a PNG that is small enough for tickets. @param {File} file */
+/**
+ * Returns a logo as a PNG that is small enough for tickets.
+ * @param {File} file
+ */
 async function shrinkLogo(file) {
   // Unlike `createImageBitmap`, an image element also reads SVG.
   const picture = h("img", { src: URL.createObjectURL(file) });
@@ -30,8 +33,11 @@ async function shrinkLogo(file) {
   }
 }
 
-/** Text areas for each language, of which one is shown. Their names are `PART:LANGUAGE`.
- * @param {Api["Profile"]} profile @param {[keyof Api["ProfileText"], number, number][]} parts Name, rows and maximum length. */
+/**
+ * Text areas for each language, of which one is shown. Their names are `PART:LANGUAGE`.
+ * @param {Api["Profile"]} profile
+ * @param {[keyof Api["ProfileText"], number, number][]} parts Name, rows and maximum length.
+ */
 function translated({ texts }, parts) {
   const tags = [...new Set([language, "en", "zh", ...Object.keys(texts)])];
   const groups = tags.map((tag) =>
@@ -54,15 +60,19 @@ function translated({ texts }, parts) {
     language,
   );
   switcher.onchange = ({ target }) =>
-    groups.forEach((group, at) => (group.hidden = tags[at] !== /** @type {HTMLInputElement} */ (target).value));
+    groups.forEach((group, index) => (group.hidden = tags[index] !== /** @type {HTMLInputElement} */ (target).value));
   return [switcher, groups];
 }
 
-/** @param {Settings} settings @param {Child} fields @param {() => Promise<Partial<Api["Profile"]>>} [more] Returns changes that are in no field. */
+/**
+ * @param {Settings} settings
+ * @param {Child} fields
+ * @param {() => Promise<Partial<Api["Profile"]>>} [more] Returns changes that are in no field.
+ */
 function profileForm({ query, saved }, fields, more) {
-  const element = form(fields, submit(t("save")), async (given, key) => {
+  const element = form(fields, submit(t("save")), async (formData, key) => {
     const profile = { ...(await get(`/v1/profile${query}`)), ...(await more?.()) };
-    for (const [name, value] of Object.entries(given)) {
+    for (const [name, value] of Object.entries(formData)) {
       if (name === "language" || value === initial[name]) continue;
       const [part, tag] = name.split(":");
       if (tag) profile.texts[tag] = { ...profile.texts[tag], [part]: value };
@@ -83,7 +93,8 @@ export async function brandingForm(settings) {
   /** @type {Blob | null | undefined} A new logo, or null to remove the present one. */
   let logo;
   let logoUrl = profile.logo_id && `/v1/uploads/${profile.logo_id}`;
-  const [sample, failure] = [h("div", { class: "setup-sample" }), h("div")];
+  const sample = h("div", { class: "setup-sample" });
+  const failure = h("div");
   const file = h("input", {
     type: "file",
     accept: "image/*",
@@ -92,7 +103,10 @@ export async function brandingForm(settings) {
   });
   const remove = button(
     [icon("trash"), t("profile.logo.remove")],
-    () => ((file.value = ""), setLogo(null)),
+    () => {
+      file.value = "";
+      setLogo(null);
+    },
     "ghost small",
   );
   /** @param {Blob | null} chosen */
@@ -132,18 +146,18 @@ export async function brandingForm(settings) {
   );
 
   function showSample() {
-    const given = values(element);
+    const formData = values(element);
     /** @type {HTMLElement} */ (remove.parentElement).hidden = !logoUrl;
-    sample.style.borderTopColor = given.color;
+    sample.style.borderTopColor = formData.color;
     fill(
       sample,
       logoUrl && h("img", { src: logoUrl, alt: "" }),
-      h("strong", {}, given.name || organiser),
+      h("strong", {}, formData.name || organiser),
       h("hr"),
       h("h3", {}, t("profile.sample.title")),
       h("p", {}, t("profile.sample.text")),
-      h("p", {}, given[`message:${given.language}`]),
-      h("small", {}, given[`footer:${given.language}`]),
+      h("p", {}, formData[`message:${formData.language}`]),
+      h("small", {}, formData[`footer:${formData.language}`]),
     );
   }
   element.addEventListener("input", showSample);
@@ -182,7 +196,7 @@ export async function legalForm(settings) {
           ["privacy", 7, 40000],
           ["accessibility", 3, 40000],
         ]),
-        quiet(t("profile.fallback")),
+        mutedText(t("profile.fallback")),
       ),
     ]),
   );

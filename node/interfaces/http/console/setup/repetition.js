@@ -1,4 +1,4 @@
-// Turns a repetition rule into start times by the venue's clocks, such as 2083-06-10T19:30.
+// Turns a repetition rule into start times in the venue's time zone, such as 2083-06-10T19:30.
 
 export const DATES_MAX = 365;
 const DAY_MS = 86400000;
@@ -23,7 +23,10 @@ const dayOf = (clock) => new Date(`${clock.slice(0, 10)}T00:00Z`);
 /** @param {string} clock */
 export const weekday = (clock) => (dayOf(clock).getUTCDay() + 6) % 7;
 
-/** Returns the start times in order, and at most one more than DATES_MAX. @param {Rule} rule */
+/**
+ * Returns the start times in order, and at most one more than DATES_MAX.
+ * @param {Rule} rule
+ */
 export function expand({ start, every, interval, weekdays, matinee, matineeDays, count, until, except }) {
   const first = dayOf(start);
   if (Number.isNaN(first.getTime())) return [];

@@ -1,13 +1,16 @@
 // The dialog in which performances leave test mode.
 
 import { get } from "../api.js";
-import { ask, submit } from "../ask.js";
+import { formDialog, submit } from "../ask.js";
 import { callout } from "../components.js";
-import { h, quiet } from "../dom.js";
-import { dated, t } from "../text.js";
+import { h, mutedText } from "../dom.js";
+import { nameWithDate, t } from "../text.js";
 import { changeAll, ofPage, ofSeries, pathOf } from "./performances.js";
 
-/** @param {Page} page @param {import("./performances.js").Performance[]} performances */
+/**
+ * @param {Page} page
+ * @param {import("./performances.js").Performance[]} performances
+ */
 export async function leaveTestMode(page, performances = [ofPage(page)]) {
   const [{ name, starts_at, series_id }] = performances;
   // The organiser has probably just bought tickets in another tab.
@@ -20,7 +23,7 @@ export async function leaveTestMode(page, performances = [ofPage(page)]) {
       {},
       performances.length > 1
         ? `${name} · ${t("dates.total", { count: performances.length })}`
-        : dated(name, starts_at),
+        : nameWithDate(name, starts_at),
     ),
     callout(
       "warn",
@@ -28,9 +31,9 @@ export async function leaveTestMode(page, performances = [ofPage(page)]) {
       h("p", {}, t("testMode.deleted")),
     ),
     h("p", {}, t("testMode.kept")),
-    quiet(t("testMode.final")),
+    mutedText(t("testMode.final")),
   ];
-  ask(
+  formDialog(
     t("testMode.leave"),
     fields,
     () => changeAll(page, performances, { leave_test_mode: true }),

@@ -1,11 +1,11 @@
 // The dialogs that invite, change and remove a team member.
 
 import { send, url } from "../api.js";
-import { ask, notify, partly, submit, tell } from "../ask.js";
+import { formDialog, notify, rethrowPartial, showMessage, submit } from "../ask.js";
 import { callout, copyable } from "../components.js";
-import { check, field, h, input, link, quiet, select } from "../dom.js";
+import { check, field, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
-import { clockAt, detail, language, momentOf, ownZone, t, time, word } from "../text.js";
+import { browserZone, detail, language, t, time, toLocalTime, toTimestamp, word } from "../text.js";
 
 /** @type {Record<string, string>} The roles in the order of the form, with their icons. */
 export const ROLE_ICONS = {
@@ -30,7 +30,10 @@ const pathOf = ({ key_id }) => /** @type {const} */ (`/v1/team/${encodeURICompon
 /** @param {Api["TeamMember"]} member */
 const isStaff = ({ roles }) => roles.every((role) => STAFF_ROLES.includes(role));
 
-/** @param {string[]} offered @param {string[]} chosen */
+/**
+ * @param {string[]} offered
+ * @param {string[]} chosen
+ */
 const roleFields = (offered, chosen) =>
   h(
     "fieldset",
@@ -54,50 +57,68 @@ const roleFields = (offered, chosen) =>
   );
 
 /** @param {string | null} [until] */
-const dayOf = (until) => (until ? clockAt(until, ownZone).slice(0, 10) : "");
+const dayOf = (until) => (until ? toLocalTime(until, browserZone).slice(0, 10) : "");
 
 /** @param {string | null} [until] */
 const lastDayField = (until) =>
   input(t("team.until"), "day", { type: "date", max: "9998-12-31", value: dayOf(until) }, t("team.until.hint"));
 
-/** @param {Record<string, string>} given @param {string | null} [until] Keeps its time of day unless the day changes. */
-function settings(given, until) {
-  const roles = Object.keys(ROLE_ICONS).filter((role) => given[`role:${role}`]);
+/**
+ * @param {Record<string, string>} formData
+ * @param {string | null} [until] Keeps its time of day unless the day changes.
+ */
+function settings(formData, until) {
+  const roles = Object.keys(ROLE_ICONS).filter((role) => formData[`role:${role}`]);
   if (!roles.length) throw new Error(t("team.roles.none"));
   return {
-    name: given.name,
+    name: formData.name,
     roles,
-    until: given.day === dayOf(until) ? until : given.day ? momentOf(`${given.day}T23:59`, ownZone) : undefined,
+    until:
+      formData.day === dayOf(until)
+        ? until
+        : formData.day
+          ? toTimestamp(`${formData.day}T23:59`, browserZone)
+          : undefined,
   };
 }
 
-/** Lets the platform's staff choose an organiser. A mistyped name would give access to no events, so known ones are listed.
- * @param {Api["Session"]} session @param {string[]} organisers @param {string} chosen */
+/**
+ * Lets the platform's staff choose an organiser. A mistyped name would give access to no events, so known ones are
+ * listed.
+ * @param {Api["Session"]} session
+ * @param {string[]} organisers
+ * @param {string} chosen
+ */
 export function organiserChoice(session, organisers, chosen = organisers[0] ?? ANOTHER) {
   const typed = h("input", { required: true, maxlength: 200, autocomplete: "off" });
   const typedField = field(t("team.organiser.name"), typed, t("team.organiser.name.hint"));
-  const fit = () => (typedField.hidden = typed.disabled = list.value !== ANOTHER);
+  const updateFields = () => (typedField.hidden = typed.disabled = list.value !== ANOTHER);
   const list = select(
-    { onchange: fit },
+    { onchange: updateFields },
     [...organisers.map((name) => [name, name]), ["", t("access.all")], [ANOTHER, t("team.organiser.new")]],
     chosen,
   );
-  fit();
+  updateFields();
   /** @param {string[]} roles */
   function read(roles) {
     const name = typed.value.trim();
     const known = organisers.find((other) => other.toLowerCase() === name.toLowerCase());
     const organiser = session.organiser ?? (list.value === ANOTHER ? (known ?? name) : list.value);
-    if (!organiser && (list.value === ANOTHER || roles.some((role) => STAFF_ROLES.includes(role))))
+    if (!organiser && (list.value === ANOTHER || roles.some((role) => STAFF_ROLES.includes(role)))) {
       throw new Error(t("team.organiser.needed"));
+    }
     return organiser;
   }
   return { fields: !session.organiser && [field(t("team.organiser"), list), typedField], read };
 }
 
-/** Reloads the list, and then shows a link and whether it was emailed. @param {Page} page @param {Api["MemberLink"]} made */
+/**
+ * Reloads the list, and then shows a link and whether it was emailed.
+ * @param {Page} page
+ * @param {Api["MemberLink"]} made
+ */
 function showLink({ reload }, { member, link: address, expires_at, emailed, email_error }) {
-  const about = { name: nameOf(member), email: member.username, until: time(expires_at, ownZone) };
+  const about = { name: nameOf(member), email: member.username, until: time(expires_at, browserZone) };
   const content = [
     emailed
       ? callout("good", t("team.link.sent", about))
@@ -108,24 +129,31 @@ function showLink({ reload }, { member, link: address, expires_at, emailed, emai
           member.username.includes("@") && link(t("team.link.mail"), "#/settings/mail"),
         ),
     h("div", { class: "team-link" }, copyable(address)),
-    quiet(
+    mutedText(
       t("team.link.hint", about),
       /^(localhost$|127\.|\[::1\])/.test(new URL(address).hostname) && ` ${t("team.link.local")}`,
     ),
   ];
   addEventListener(
     "opened",
-    () => tell(t(member.status === "invited" ? "team.link.invitation" : "team.link.reset", about), content),
+    () => showMessage(t(member.status === "invited" ? "team.link.invitation" : "team.link.reset", about), content),
     { once: true },
   );
   reload();
 }
 
-/** @param {Page} page @param {Api["TeamMember"]} member @param {string} [key] */
+/**
+ * @param {Page} page
+ * @param {Api["TeamMember"]} member
+ * @param {string} [key]
+ */
 const sendLink = async (page, member, key) =>
   showLink(page, await send("POST", `${pathOf(member)}/link`, { language, console_url: url("/") }, key));
 
-/** @param {Page} page @param {Api["Team"]} team */
+/**
+ * @param {Page} page
+ * @param {Api["Team"]} team
+ */
 export function invite(page, { grantable_roles, organisers }) {
   const organiser = organiserChoice(page.session, organisers);
   const fields = [
@@ -135,17 +163,23 @@ export function invite(page, { grantable_roles, organisers }) {
     roleFields(grantable_roles, []),
     lastDayField(),
   ];
-  ask(
+  formDialog(
     t("team.invite"),
     fields,
-    async (given, key) => {
-      const chosen = settings(given);
+    async (formData, key) => {
+      const chosen = settings(formData);
       showLink(
         page,
         await send(
           "POST",
           "/v1/team",
-          { ...chosen, email: given.email, organiser: organiser.read(chosen.roles), language, console_url: url("/") },
+          {
+            ...chosen,
+            email: formData.email,
+            organiser: organiser.read(chosen.roles),
+            language,
+            console_url: url("/"),
+          },
           key,
         ),
       );
@@ -154,7 +188,11 @@ export function invite(page, { grantable_roles, organisers }) {
   );
 }
 
-/** @param {Page} page @param {Api["Team"]} team @param {Api["TeamMember"]} member */
+/**
+ * @param {Page} page
+ * @param {Api["Team"]} team
+ * @param {Api["TeamMember"]} member
+ */
 export function edit(page, { grantable_roles }, member) {
   const fields = [
     input(t("column.name"), "name", { maxlength: 80, value: member.name }),
@@ -164,15 +202,16 @@ export function edit(page, { grantable_roles }, member) {
     ),
     lastDayField(member.until),
   ];
-  ask(
+  formDialog(
     t("team.edit", { name: nameOf(member) }),
     fields,
-    async (given, key) => {
-      const changed = await send("PUT", pathOf(member), settings(given, member.until), key);
+    async (formData, key) => {
+      const changed = await send("PUT", pathOf(member), settings(formData, member.until), key);
       if (member.key_id === page.session.key_id) return location.reload();
       // A member who gets a role of the platform has to join again.
-      if (changed.status === "invited" && isStaff(member) && !isStaff(changed))
-        return sendLink(page, member).catch(partly);
+      if (changed.status === "invited" && isStaff(member) && !isStaff(changed)) {
+        return sendLink(page, member).catch(rethrowPartial);
+      }
       notify(t("saved"));
       page.reload();
     },
@@ -180,20 +219,30 @@ export function edit(page, { grantable_roles }, member) {
   );
 }
 
-/** @param {Page} page @param {Api["TeamMember"]} member @param {string} title */
+/**
+ * @param {Page} page
+ * @param {Api["TeamMember"]} member
+ * @param {string} title
+ */
 export const renewLink = (page, member, title) =>
-  ask(
+  formDialog(
     title,
-    quiet(t(member.status === "active" ? "team.reset.hint" : "team.resend.hint", { name: nameOf(member) })),
+    mutedText(t(member.status === "active" ? "team.reset.hint" : "team.resend.hint", { name: nameOf(member) })),
     (_, key) => sendLink(page, member, key),
   );
 
-/** @param {Page} page @param {Api["TeamMember"]} member */
+/**
+ * @param {Page} page
+ * @param {Api["TeamMember"]} member
+ */
 export function remove({ reload }, member) {
   const mayHaveCreated =
     !member.status.startsWith("invit") && member.roles.some((role) => ["organiser", "operator"].includes(role));
-  const fields = [quiet(t("team.remove.hint")), mayHaveCreated && check(t("team.remove.created"), "created", false)];
-  ask(
+  const fields = [
+    mutedText(t("team.remove.hint")),
+    mayHaveCreated && check(t("team.remove.created"), "created", false),
+  ];
+  formDialog(
     t("team.remove", { name: nameOf(member) }),
     fields,
     async ({ created }, key) => {

@@ -1,23 +1,29 @@
 // The card and the form for a team's identity provider.
 
 import { get, send, url, withQuery } from "../api.js";
-import { ask, notify, submit } from "../ask.js";
+import { formDialog, notify, submit } from "../ask.js";
 import { badge, copyable, panel } from "../components.js";
-import { bar, button, field, h, input, quiet, select } from "../dom.js";
+import { bar, button, field, h, input, mutedText, select } from "../dom.js";
 import { t } from "../text.js";
 
-/** @param {Page} page @param {string[]} organisers */
+/**
+ * @param {Page} page
+ * @param {string[]} organisers
+ */
 export async function providerPanel({ session, params, signal, may, reload }, organisers) {
   const organiser = session.organiser ?? params.organiser ?? (organisers.length === 1 ? organisers[0] : "");
   const path = withQuery("/v1/identity-provider", { organiser });
   const known = await get(path, signal);
   const base = known.console_url ? `${known.console_url}/` : url("/");
-  const saved = () => (notify(t("saved")), reload());
+  const saved = () => {
+    notify(t("saved"));
+    return reload();
+  };
   const edit = () =>
-    ask(
+    formDialog(
       t("sso"),
       [
-        quiet(t("sso.register")),
+        mutedText(t("sso.register")),
         copyable(`${base}sso/callback`),
         input(t("sso.name"), "name", { required: true, maxlength: 60, value: known.name }, t("sso.name.hint")),
         input(
@@ -39,9 +45,9 @@ export async function providerPanel({ session, params, signal, may, reload }, or
       submit(t("save")),
     );
   const turnOff = () =>
-    ask(
+    formDialog(
       t("sso.off.title"),
-      quiet(t("sso.off.hint")),
+      mutedText(t("sso.off.hint")),
       (_, key) => send("DELETE", path, undefined, key).then(saved),
       submit(t("sso.off"), "danger"),
     );
@@ -62,7 +68,7 @@ export async function providerPanel({ session, params, signal, may, reload }, or
         h("strong", {}, known.name),
         h("span", { class: "quiet team-wrap" }, known.issuer),
       ),
-      quiet(t("sso.link")),
+      mutedText(t("sso.link")),
       copyable(`${base}#${new URLSearchParams({ team: organiser })}`),
     ],
   );

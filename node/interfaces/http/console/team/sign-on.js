@@ -9,7 +9,10 @@ import { t } from "../text.js";
 const ATTEMPT = "onsale-sign-on";
 const TEAM = "onsale-team";
 
-/** Makes this browser's sign-in page offer an organiser's provider. @param {string} organiser */
+/**
+ * Makes this browser's sign-in page offer an organiser's provider.
+ * @param {string} organiser
+ */
 export const rememberTeam = (organiser) => localStorage.setItem(TEAM, organiser);
 
 /** @param {string} provider */
@@ -23,7 +26,11 @@ async function begin(provider) {
   location.assign(started.url);
 }
 
-/** Signs in with a provider's response, and restores the address that was open. @param {string} response @returns {Promise<Api["Session"]>} */
+/**
+ * Signs in with a provider's response, and restores the address that was open.
+ * @param {string} response
+ * @returns {Promise<Api["Session"]>}
+ */
 export async function finishSignOn(response) {
   const { start, secret, hash = "#/" } = JSON.parse(sessionStorage.getItem(ATTEMPT) ?? "{}");
   sessionStorage.removeItem(ATTEMPT);
@@ -34,7 +41,8 @@ export async function finishSignOn(response) {
 
 /** Returns an element that gets a button for each provider. */
 export function providerButtons() {
-  const [list, outcome] = [h("div", { class: "team-providers" }), h("div")];
+  const list = h("div", { class: "team-providers" });
+  const outcome = h("div");
   /** @param {Api["SignOnOption"]} option */
   const offer = ({ provider, name }) =>
     button([icon("lock"), t("sso.continue", { name })], () =>

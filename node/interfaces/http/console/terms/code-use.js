@@ -1,9 +1,9 @@
 // How often each promo code was used, and the personal codes that an event keeps beside its price list.
 
 import { get, getUnless, send } from "../api.js";
-import { ask, notify, problemBox, submit, tell } from "../ask.js";
+import { formDialog, notify, problemBox, showMessage, submit } from "../ask.js";
 import { badge, panel, segmented } from "../components.js";
-import { bar, button, fill, h, input, quiet } from "../dom.js";
+import { bar, button, fill, h, input, mutedText } from "../dom.js";
 import { importDialog } from "../imports/dialog.js";
 import { exportLinks, records, table } from "../table.js";
 import { money, number, t } from "../text.js";
@@ -19,7 +19,11 @@ const DATES_MAX = 31;
 /** @type {WeakMap<Draft, HTMLElement>} The report outlives the redrawing of the form. */
 const panels = new WeakMap();
 
-/** Returns the buttons that generate, import and withdraw a rule's codes. @param {Draft} draft @param {Row} rule */
+/**
+ * Returns the buttons that generate, import and withdraw a rule's codes.
+ * @param {Draft} draft
+ * @param {Row} rule
+ */
 export function codeButtons(draft, rule) {
   const { page } = draft;
   const uses = () => [
@@ -29,10 +33,10 @@ export function codeButtons(draft, rule) {
     page.event.series_id ? ` ${t("terms.generate.series")}` : null,
   ];
   const generate = () =>
-    ask(
+    formDialog(
       t("terms.generate"),
       [
-        quiet(uses()),
+        mutedText(uses()),
         input(t("terms.generate.count"), "count", { type: "number", min: 1, max: 100000, value: 50, required: true }),
         input(t("terms.generate.prefix"), "prefix", {
           maxlength: 20,
@@ -52,9 +56,9 @@ export function codeButtons(draft, rule) {
       },
     );
   const withdraw = () =>
-    ask(
+    formDialog(
       t("terms.withdraw"),
-      [quiet(t("terms.withdraw.hint")), input(t("terms.withdraw.codes"), "typed", {}, t("terms.withdraw.all"))],
+      [mutedText(t("terms.withdraw.hint")), input(t("terms.withdraw.codes"), "typed", {}, t("terms.withdraw.all"))],
       async ({ typed }, key) => {
         const codes = typed
           .split(/[,;，；、]/)
@@ -71,9 +75,13 @@ export function codeButtons(draft, rule) {
       },
       submit(t("terms.withdraw"), "danger"),
     );
-  /** These act on the saved rule, and reload the page. @param {string} label @param {() => unknown} run */
+  /**
+   * These act on the saved rule, and reload the page.
+   * @param {string} label
+   * @param {() => unknown} run
+   */
   const whenSaved = (label, run) =>
-    button(label, () => (draft.isDirty ? tell(label, quiet(t("terms.save.first"))) : run()), "small");
+    button(label, () => (draft.isDirty ? showMessage(label, mutedText(t("terms.save.first"))) : run()), "small");
   return bar(
     whenSaved(t("terms.generate"), generate),
     whenSaved(t("terms.import"), () => importDialog(page, "promo-codes", { rule: rule.id })),
@@ -81,7 +89,10 @@ export function codeButtons(draft, rule) {
   );
 }
 
-/** Adds up the reports of several dates, with the most used codes first. @param {Row[]} rows */
+/**
+ * Adds up the reports of several dates, with the most used codes first.
+ * @param {Row[]} rows
+ */
 function summed(rows) {
   /** @type {Map<string, Row>} */
   const sums = new Map();
@@ -103,7 +114,11 @@ function summed(rows) {
   return [...sums.values()].sort((one, other) => other.orders - one.orders);
 }
 
-/** @param {Draft} draft @param {Row[]} rows @param {string} query */
+/**
+ * @param {Draft} draft
+ * @param {Row[]} rows
+ * @param {string} query
+ */
 function useTable(draft, rows, query) {
   /** @param {string} text */
   const fold = (text) => text.toLowerCase().replace(/[\s-]/g, "");
@@ -126,23 +141,25 @@ function useTable(draft, rows, query) {
   ];
   return [
     cells.length > 0 && table(t("terms.use"), headings, cells),
-    cells.length < rows.length && quiet(t("terms.use.some", { shown: cells.length, all: rows.length })),
+    cells.length < rows.length && mutedText(t("terms.use.some", { shown: cells.length, all: rows.length })),
   ];
 }
 
-/** Returns the report, which stays hidden while there are no codes. @param {Draft} draft @param {Api["EventEntry"][]} dates */
+/**
+ * Returns the report, which stays hidden while there are no codes.
+ * @param {Draft} draft
+ * @param {Api["EventEntry"][]} dates
+ */
 export function codeUse(draft, dates) {
   if (panels.has(draft) || !draft.saved.prices.text) return panels.get(draft);
   const { path, signal } = draft.page;
-  const [result, search] = [
-    h("div", { class: "stack" }),
-    h("input", {
-      type: "search",
-      hidden: true,
-      "aria-label": t("terms.use.search"),
-      placeholder: t("terms.use.search"),
-    }),
-  ];
+  const result = h("div", { class: "stack" });
+  const search = h("input", {
+    type: "search",
+    hidden: true,
+    "aria-label": t("terms.use.search"),
+    placeholder: t("terms.use.search"),
+  });
   const first = dates.length > 1 && dates.length <= DATES_MAX ? "all" : "one";
   const scope =
     dates.length > 1
@@ -160,16 +177,16 @@ export function codeUse(draft, dates) {
   const element = Object.assign(panel({ title: t("terms.use"), icon: "chart", actions }, scope, search, result), {
     hidden: true,
   });
-  let turn = 0;
+  let latestRequest = 0;
   /** @param {string} which */
   async function load(which) {
-    const mine = ++turn;
+    const thisRequest = ++latestRequest;
     try {
       const reports =
         which === "all"
           ? await forEachDate(dates, (of) => getUnless("NO_PRICES", `${of}/codes`, signal))
           : [await get(`${path}/codes`, signal)];
-      if (mine !== turn) return;
+      if (thisRequest !== latestRequest) return;
       const rows = summed(reports.flatMap((report) => (report ? records(report) : [])));
       const show = () => fill(result, useTable(draft, rows, search.value));
       Object.assign(search, { oninput: show, hidden: rows.length <= ROWS_MAX, value: "" });

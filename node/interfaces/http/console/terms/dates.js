@@ -1,9 +1,9 @@
 // Saves a change to one or several performances. All are checked first, and the user decides about conflicts.
 
 import { get, now } from "../api.js";
-import { action, ask, dialog, notify, partly, submit } from "../ask.js";
+import { action, dialog, formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { callout } from "../components.js";
-import { bar, button, check, h, quiet } from "../dom.js";
+import { bar, button, check, h, mutedText } from "../dom.js";
 import { table } from "../table.js";
 import { language, t, time } from "../text.js";
 
@@ -19,18 +19,32 @@ import { language, t, time } from "../text.js";
 const CALLS_MAX = 4;
 const DATES_NAMED = 3;
 
-/** Returns the performances of an event's series, or the event alone. @param {Page} page @returns {Promise<Entry[]>} */
+/**
+ * Returns the performances of an event's series, or the event alone.
+ * @param {Page} page
+ * @returns {Promise<Entry[]>}
+ */
 export const datesOf = async ({ event, path, signal }) =>
   event.series_id ? (await get(`${path}/series`, signal)).events : [event];
 
-/** @param {Page} page @param {Entry} date */
+/**
+ * @param {Page} page
+ * @param {Entry} date
+ */
 export const isThis = ({ event }, date) => date.event_id === event.event_id;
 
-/** @param {Page} page @param {Entry} date */
+/**
+ * @param {Page} page
+ * @param {Entry} date
+ */
 const dateName = ({ zone }, { starts_at, name }) => (starts_at ? time(starts_at, zone, "start") : name);
 
-/** Calls `work` with each performance's path, a few at a time, and stops after a failure.
- * @template T @param {Entry[]} dates @param {(path: Http.EventPath, date: Entry) => Promise<T>} work */
+/**
+ * Calls `work` with each performance's path, a few at a time, and stops after a failure.
+ * @template T
+ * @param {Entry[]} dates
+ * @param {(path: Http.EventPath, date: Entry) => Promise<T>} work
+ */
 export async function forEachDate(dates, work) {
   const results = [];
   for (let first = 0; first < dates.length; first += CALLS_MAX) {
@@ -41,14 +55,29 @@ export async function forEachDate(dates, work) {
   return results;
 }
 
-/** Asks a question. Resolves to the chosen answer, or to "" if the user cancels.
- * @template {string} T @param {string} title @param {Child} content @param {[value: T, label: string, className?: string][]} answers @returns {Promise<T | "">} */
+/**
+ * Asks a question. Resolves to the chosen answer, or to "" if the user cancels.
+ * @template {string} T
+ * @param {string} title
+ * @param {Child} content
+ * @param {[value: T, label: string, className?: string][]} answers
+ * @returns {Promise<T | "">}
+ */
 export const decide = (title, content, answers) =>
   new Promise((resolve) => {
     const buttons = bar();
     dialog(title, (close) => {
       buttons.append(
-        ...answers.map(([value, label, look]) => button(label, () => (resolve(value), close()), look)),
+        ...answers.map(([value, label, className]) =>
+          button(
+            label,
+            () => {
+              resolve(value);
+              close();
+            },
+            className,
+          ),
+        ),
         button(t("cancel"), close),
       );
       return [content, buttons];
@@ -56,15 +85,23 @@ export const decide = (title, content, answers) =>
     buttons.closest("dialog")?.addEventListener("close", () => resolve(""));
   });
 
-/** @param {Page} page @param {(Findings & {date: Entry})[]} found */
+/**
+ * @param {Page} page
+ * @param {(Findings & {date: Entry})[]} found
+ */
 function review(page, found) {
-  /** Lists equal findings once, after their dates. @param {(findings: Findings) => string[][]} of */
+  /**
+   * Lists equal findings once, after their dates.
+   * @param {(findings: Findings) => string[][]} of
+   */
   function grouped(of) {
     /** @type {Map<string, string[]>} */
     const dates = new Map();
-    for (const one of found)
-      for (const key of of(one).map((cells) => JSON.stringify(cells)))
+    for (const one of found) {
+      for (const key of of(one).map((cells) => JSON.stringify(cells))) {
         dates.set(key, [...(dates.get(key) ?? []), dateName(page, one.date)]);
+      }
+    }
     return [...dates].map(([key, all]) => [
       all.length > DATES_NAMED
         ? t("terms.dates.count", { count: all.length })
@@ -72,10 +109,8 @@ function review(page, found) {
       ...JSON.parse(key),
     ]);
   }
-  const [errors, conflicts] = [
-    grouped((one) => one.errors.slice(0, 1).map((error) => [error])),
-    grouped((one) => one.conflicts),
-  ];
+  const errors = grouped((one) => one.errors.slice(0, 1).map((error) => [error]));
+  const conflicts = grouped((one) => one.conflicts);
   const rest = found.filter((one) => !one.errors.length).length;
   const headings = [
     t("terms.conflict.date"),
@@ -96,7 +131,7 @@ function review(page, found) {
       "div",
       { class: "stack wide" },
       conflicts.length > 0 && [
-        quiet(t(found.length > 1 ? "terms.conflict.series" : "terms.conflict.hint")),
+        mutedText(t(found.length > 1 ? "terms.conflict.series" : "terms.conflict.hint")),
         table(t("terms.conflict"), headings, conflicts),
       ],
       errors.map(([dates, error]) =>
@@ -107,9 +142,13 @@ function review(page, found) {
   );
 }
 
-/** Resolves to whether the page's own performance has nothing left to save. `write` must be safe to repeat.
- * @param {Page} page @param {Entry[]} dates @param {(path: Http.EventPath, date: Entry) => Promise<Findings>} inspect
- * @param {(path: Http.EventPath, date: Entry, onConflict: OnConflict) => Promise<unknown>} write */
+/**
+ * Resolves to whether the page's own performance has nothing left to save. `write` must be safe to repeat.
+ * @param {Page} page
+ * @param {Entry[]} dates
+ * @param {(path: Http.EventPath, date: Entry) => Promise<Findings>} inspect
+ * @param {(path: Http.EventPath, date: Entry, onConflict: OnConflict) => Promise<unknown>} write
+ */
 export async function saveDates(page, dates, inspect, write) {
   const all = await forEachDate(dates, async (path, date) => ({ date, ...(await inspect(path, date)) }));
   const found = all.filter(({ date, cancelled }) => !cancelled || isThis(page, date));
@@ -127,7 +166,7 @@ export async function saveDates(page, dates, inspect, write) {
         await write(path, date, valid.get(date) ?? "refuse");
         if (++done < valid.size) notify(t("terms.saving", { done, all: valid.size }));
       },
-    ).catch((error) => (done ? partly(error) : Promise.reject(error)));
+    ).catch((error) => (done ? rethrowPartial(error) : Promise.reject(error)));
   }
   notify(page.event.series_id ? t("terms.saved", { count: done }) : t("saved"));
   return found.every(({ date }) => valid.has(date) || !isThis(page, date));
@@ -135,11 +174,19 @@ export async function saveDates(page, dates, inspect, write) {
 
 /** @typedef {(dates: Entry[], options: Record<string, string>) => Promise<unknown>} Save */
 
-/** @param {Page} page @param {Entry[]} dates */
+/**
+ * @param {Page} page
+ * @param {Entry[]} dates
+ */
 const upcoming = (page, dates) =>
   dates.filter((date) => isThis(page, date) || !date.starts_at || Date.parse(date.starts_at) > now());
 
-/** @param {Page} page @param {Entry[]} dates @param {Save} save @param {Child} options Further fields. */
+/**
+ * @param {Page} page
+ * @param {Entry[]} dates
+ * @param {Save} save
+ * @param {Child} options Further fields.
+ */
 export function chooseDates(page, dates, save, options) {
   const ticked = upcoming(page, dates);
   const list = h(
@@ -147,17 +194,20 @@ export function chooseDates(page, dates, save, options) {
     { class: "terms-dates" },
     dates.map((date) => check(dateName(page, date), `date-${date.event_id}`, ticked.includes(date))),
   );
-  /** @param {string} label @param {(date: Entry) => boolean} isMeant */
+  /**
+   * @param {string} label
+   * @param {(date: Entry) => boolean} isMeant
+   */
   const only = (label, isMeant) =>
     button(
       label,
-      () => list.querySelectorAll("input").forEach((box, at) => (box.checked = isMeant(dates[at]))),
+      () => list.querySelectorAll("input").forEach((box, index) => (box.checked = isMeant(dates[index]))),
       "small",
     );
   /** @param {Entry} date */
   const clock = (date) => date.starts_at_local?.slice(11, 16) ?? "";
   const clocks = [...new Set(dates.map(clock))].filter(Boolean).sort();
-  ask(
+  formDialog(
     t("terms.dates.title"),
     [
       bar(
@@ -168,18 +218,24 @@ export function chooseDates(page, dates, save, options) {
       list,
       options,
     ],
-    async (given) => {
-      const chosen = dates.filter((date) => given[`date-${date.event_id}`]);
+    async (formData) => {
+      const chosen = dates.filter((date) => formData[`date-${date.event_id}`]);
       if (!chosen.length) throw new Error(t("terms.dates.none"));
-      await save(chosen, given);
+      await save(chosen, formData);
     },
     submit(t("save")),
   );
 }
 
-/** @param {Page} page @param {Entry[]} dates @param {Save} save @param {() => Child} options The further fields of the dialog. */
+/**
+ * @param {Page} page
+ * @param {Entry[]} dates
+ * @param {Save} save
+ * @param {() => Child} options The further fields of the dialog.
+ */
 export function saveButtons(page, dates, save, options = () => null, label = t("save")) {
-  const [all, own] = [upcoming(page, dates), dates.filter((date) => isThis(page, date))];
+  const all = upcoming(page, dates);
+  const own = dates.filter((date) => isThis(page, date));
   if (all.length < 2) return action(label, () => save(own, {}), "primary");
   return [
     button(t("terms.dates.choose"), () => chooseDates(page, dates, save, options())),

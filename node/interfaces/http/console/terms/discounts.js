@@ -26,7 +26,8 @@ const KINDS = {
     fields.percent("off", { placeholder: "100" }),
   ],
   bundle(fields) {
-    const [counts, { types }] = [new Fields(fields.draft, [...fields.path, "of"]), fields.draft];
+    const counts = new Fields(fields.draft, [...fields.path, "of"]);
+    const { types } = fields.draft;
     const removed = Object.keys(fields.get("of") ?? {})
       .filter((id) => types.every((type) => type.id !== id))
       .map((id) => ({ id }));
@@ -46,10 +47,15 @@ const KINDS = {
 /** @type {WeakSet<Row>} The rules that were added since the page opened. */
 const added = new WeakSet();
 
-/** @param {Draft} draft @param {Row} rule @param {string} name */
+/**
+ * @param {Draft} draft
+ * @param {Row} rule
+ * @param {string} name
+ */
 function ruleRow(draft, rule, name) {
   const fields = new Fields(draft, [...RULES, draft.rows(RULES).indexOf(rule)]);
-  const [isPromo, isSaved] = [needsCode(rule), !added.has(rule)];
+  const isPromo = needsCode(rule);
+  const isSaved = !added.has(rule);
   /** @param {string} kind */
   function setKind(kind) {
     for (const key of [...KIND_KEYS, "give_rest"]) delete rule[key];
@@ -65,7 +71,11 @@ function ruleRow(draft, rule, name) {
     Object.assign(rule, { kind }, first);
     draft.redraw();
   }
-  /** Without both keys, the rule would give its discount to everybody. @param {string} key @param {unknown} value */
+  /**
+   * Without both keys, the rule would give its discount to everybody.
+   * @param {string} key
+   * @param {unknown} value
+   */
   function setCodes(key, value) {
     fields.set(key, value);
     if (!needsCode(rule)) rule.uses_per_code = "unlimited";
@@ -110,7 +120,12 @@ function ruleRow(draft, rule, name) {
   return row;
 }
 
-/** @param {Draft} draft @param {"promo" | "discount"} kind @param {string} icon @param {Row} first The conditions of a new rule. */
+/**
+ * @param {Draft} draft
+ * @param {"promo" | "discount"} kind
+ * @param {string} icon
+ * @param {Row} first The conditions of a new rule.
+ */
 function rulesPanel(draft, kind, icon, first) {
   const rules = draft.rows(RULES).filter((rule) => needsCode(rule) === (kind === "promo"));
   const add = addButton(draft, RULES, t(`terms.${kind}.add`), () => {
@@ -119,7 +134,7 @@ function rulesPanel(draft, kind, icon, first) {
     added.add(rule);
     return rule;
   });
-  const rows = rules.map((rule, at) => ruleRow(draft, rule, t(`terms.${kind}`, { number: at + 1 })));
+  const rows = rules.map((rule, index) => ruleRow(draft, rule, t(`terms.${kind}`, { number: index + 1 })));
   const hint = [t(`terms.${kind}.hint`), draft.page.event.series_id ? ` ${t("terms.limits.series")}` : null];
   return panel(
     { title: t(`terms.${kind}.title`), icon, hint },
@@ -127,7 +142,10 @@ function rulesPanel(draft, kind, icon, first) {
   );
 }
 
-/** @param {Draft} draft @param {Api["EventEntry"][]} dates */
+/**
+ * @param {Draft} draft
+ * @param {Api["EventEntry"][]} dates
+ */
 export const discountsForm = (draft, dates) => [
   rulesPanel(draft, "promo", "tag", { uses_per_code: "unlimited" }),
   codeUse(draft, dates),

@@ -1,4 +1,5 @@
-// The unsaved terms of an event. The forms change `values`; the node writes the files, validates them and works out the examples.
+// The unsaved terms of an event. The forms change `values`; the node writes the files, validates them and works out the
+// examples.
 
 import { send } from "../api.js";
 import { inLanguage } from "../text.js";
@@ -9,20 +10,32 @@ import { inLanguage } from "../text.js";
 export const FILES = /** @type {const} */ (["prices", "policy"]);
 const TYPING_PAUSE_MS = 250;
 
-/** Compares JSON values, whatever the order of their keys. @param {any} one @param {any} other @returns {boolean} */
+/**
+ * Compares JSON values, whatever the order of their keys.
+ * @param {any} one
+ * @param {any} other
+ * @returns {boolean}
+ */
 export const isSame = (one, other) =>
   one && other && typeof one === "object" && typeof other === "object"
     ? Object.keys({ ...one, ...other }).every((key) => isSame(one[key], other[key]))
     : one === other;
 
-/** Returns a ticket type's name. @param {Row} type @returns {string} */
+/**
+ * Returns a ticket type's name.
+ * @param {Row} type
+ * @returns {string}
+ */
 export const nameOf = ({ id, name }) =>
   (typeof name === "object" ? (inLanguage(name) ?? name.en ?? Object.values(name)[0]) : name) ?? id;
 
 /** @param {Row} row A rule or ticket type. */
 export const needsCode = (row) => Boolean(row.codes || row.uses_per_code);
 
-/** Dispatches `edit` after each change, `redraw` if the fields must be rebuilt, and `preview` when the node has answered. */
+/**
+ * Dispatches `edit` after each change, `redraw` if the fields must be rebuilt, and `preview` when the node has
+ * answered.
+ */
 export class Draft extends EventTarget {
   /** @type {{prices?: string, policy?: string}} The files as edited in the advanced view. */
   texts = {};
@@ -39,7 +52,11 @@ export class Draft extends EventTarget {
   #asking = null;
   #isStale = true;
 
-  /** @param {Page} page @param {Api["SaleTerms"]} saved @param {Row} firstPrices For an event without a price list. */
+  /**
+   * @param {Page} page
+   * @param {Api["SaleTerms"]} saved
+   * @param {Row} firstPrices For an event without a price list.
+   */
   constructor(page, saved, firstPrices) {
     super();
     this.page = page;
@@ -54,22 +71,30 @@ export class Draft extends EventTarget {
     this.order.category = saved.categories[0] ?? "";
   }
 
-  /** @param {Path} path @returns {any} */
+  /**
+   * @param {Path} path
+   * @returns {any}
+   */
   get(path) {
     return path.reduce((table, key) => (table && Object.hasOwn(table, key) ? table[key] : undefined), this.values);
   }
 
-  /** Sets a value. An empty text or list removes the key. @param {Path} path @param {any} value */
+  /**
+   * Sets a value. An empty text or list removes the key.
+   * @param {Path} path
+   * @param {any} value
+   */
   set(path, value) {
-    const [table, key] = [
-      path.slice(0, -1).reduce((outer, inner) => (outer[inner] ??= {}), this.values),
-      path[path.length - 1],
-    ];
+    const table = path.slice(0, -1).reduce((outer, inner) => (outer[inner] ??= {}), this.values);
+    const key = path[path.length - 1];
     if (value == null || value.length === 0) delete table[key];
     else table[key] = value;
   }
 
-  /** @param {Path} path @returns {Row[]} */
+  /**
+   * @param {Path} path
+   * @returns {Row[]}
+   */
   rows(path) {
     return this.get(path) ?? [];
   }
@@ -90,16 +115,21 @@ export class Draft extends EventTarget {
     const edits =
       isWhole || isEdited("window") ? { window: { base: this.saved.window, values: this.values.window } } : {};
     for (const part of FILES) {
-      const [base, text] = [this.saved[part].text, this.texts[part]];
+      const base = this.saved[part].text;
+      const text = this.texts[part];
       const hasValues = !this.typed.has(part);
-      if ((text ?? base) !== base || (hasValues && isEdited(part)))
+      if ((text ?? base) !== base || (hasValues && isEdited(part))) {
         edits[part] = { base, text, values: hasValues ? this.values[part] : undefined };
-      else if (isWhole && (base || part === "policy")) edits[part] = { base };
+      } else if (isWhole && (base || part === "policy")) edits[part] = { base };
     }
     return edits;
   }
 
-  /** Returns how many tickets of a type the example has. By default, it has some of the first three that anybody can buy. @param {Row} type */
+  /**
+   * Returns how many tickets of a type the example has. By default, it has some of the first three that anybody can
+   * buy.
+   * @param {Row} type
+   */
   count(type) {
     const open = this.types.filter(
       (one) => this.get(["prices", "prices", this.order.category, one.id]) && !needsCode(one) && !one.members,
@@ -116,7 +146,10 @@ export class Draft extends EventTarget {
     this.dispatchEvent(new Event("edit"));
   }
 
-  /** Rebuilds the fields after a change. @param {Path} [focus] The setting that gets the focus. */
+  /**
+   * Rebuilds the fields after a change.
+   * @param {Path} [focus] The setting that gets the focus.
+   */
   redraw(focus) {
     this.changed();
     // The other listeners of the present input event still need the old fields.

@@ -20,7 +20,10 @@ import { windowForm } from "./sales-window.js";
 import { saveDraft } from "./save.js";
 import { roomForm } from "./waiting-room.js";
 
-/** @type {Record<string, {keys: string[], form?: (draft: Draft, dates: Api["EventEntry"][]) => Child}>} Each tab with the top-level keys that it edits. */
+/**
+ * @type {Record<string, {keys: string[], form?: (draft: Draft, dates: Api["EventEntry"][]) => Child}>} Each tab with
+ *   the top-level keys that it edits.
+ */
 const TABS = {
   prices: { keys: ["currency", "type", "prices"], form: pricesForm },
   fees: { keys: ["tax", "fee"], form: feesForm },
@@ -46,14 +49,23 @@ function focus(control) {
 class Editor {
   tab = "prices";
   links = Object.keys(TABS).map((tab) =>
-    h("a", { href: addressOf(tab), onclick: (/** @type {Event} */ event) => (event.preventDefault(), this.open(tab)) }),
+    h("a", {
+      href: addressOf(tab),
+      onclick: (/** @type {Event} */ event) => {
+        event.preventDefault();
+        this.open(tab);
+      },
+    }),
   );
   body = h("div", { class: "stack terms-form", oninput: () => this.draft.changed() });
   room = h("div");
   status = h("div", { class: "bar grow" });
   total = h("span", { class: "terms-total" });
 
-  /** @param {Draft} draft @param {Api["EventEntry"][]} dates */
+  /**
+   * @param {Draft} draft
+   * @param {Api["EventEntry"][]} dates
+   */
   constructor(draft, dates) {
     this.draft = draft;
     this.dates = dates;
@@ -84,8 +96,14 @@ class Editor {
       this.forms,
       this.room,
     );
-    draft.addEventListener("edit", () => ((this.example.element.ariaBusy = "true"), this.showStatus()));
-    draft.addEventListener("preview", () => ((this.example.element.ariaBusy = null), this.showPreview()));
+    draft.addEventListener("edit", () => {
+      this.example.element.ariaBusy = "true";
+      this.showStatus();
+    });
+    draft.addEventListener("preview", () => {
+      this.example.element.ariaBusy = null;
+      this.showPreview();
+    });
     draft.addEventListener("redraw", (event) => this.redraw(/** @type {CustomEvent} */ (event).detail));
   }
 
@@ -124,7 +142,8 @@ class Editor {
   show(tab) {
     const { draft } = this;
     this.tab = tab;
-    [this.forms.hidden, this.room.hidden] = [tab === "room", tab !== "room"];
+    this.forms.hidden = tab === "room";
+    this.room.hidden = tab !== "room";
     if (tab === "codes" && !draft.order.code) {
       draft.order.code = draft.rows(["prices", "rule"]).find((rule) => rule.codes)?.codes[0] ?? "";
       draft.changed();
@@ -151,8 +170,9 @@ class Editor {
   }
 
   showPreview() {
-    Object.keys(TABS).forEach((tab, at) => {
-      const [link, hasErrors] = [this.links[at], this.errors.some((error) => this.tabOf(error) === tab)];
+    Object.keys(TABS).forEach((tab, index) => {
+      const link = this.links[index];
+      const hasErrors = this.errors.some((error) => this.tabOf(error) === tab);
       link.ariaCurrent = tab === this.tab ? "page" : null;
       refill(link, hasErrors, () => [
         t(`terms.tab.${tab}`),
@@ -188,8 +208,9 @@ class Editor {
     const [error] = this.errors;
     if (this.tabOf(error) !== this.tab) await this.open(this.tabOf(error));
     const control = elementOf(this.body, error.path)?.querySelector(CONTROLS);
-    if (control instanceof HTMLTextAreaElement && error.line)
+    if (control instanceof HTMLTextAreaElement && error.line) {
       control.selectionStart = control.selectionEnd = control.value.split("\n", error.line).join("\n").length;
+    }
     focus(control);
     this.body.querySelector(".terms-error")?.scrollIntoView({ block: "center" });
   }
@@ -205,7 +226,11 @@ class Editor {
     );
   }
 
-  /** @param {Api["EventEntry"][]} dates @param {Record<string, string>} options @returns {Promise<unknown>} */
+  /**
+   * @param {Api["EventEntry"][]} dates
+   * @param {Record<string, string>} options
+   * @returns {Promise<unknown>}
+   */
   async save(dates, options) {
     const { draft, body } = this;
     if (body.inert || this.hasHalfDate()) return;

@@ -2,19 +2,23 @@
 
 import { empty, panel } from "../components.js";
 import { bar } from "../dom.js";
-import { clockAt, language, t } from "../text.js";
+import { language, t, toLocalTime } from "../text.js";
 import { Fields, addButton, grid, group } from "./fields.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 
 const ENTRY = ["policy", "entry"];
 /** 1 January 2024 was a Monday. */
-const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day, at) => [
+const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day, index) => [
   day,
-  new Date(2024, 0, at + 1).toLocaleDateString(language, { weekday: "short" }),
+  new Date(2024, 0, index + 1).toLocaleDateString(language, { weekday: "short" }),
 ]);
 
-/** @param {Draft} draft @param {import("./draft.js").Row} rule @param {number} at */
+/**
+ * @param {Draft} draft
+ * @param {import("./draft.js").Row} rule
+ * @param {number} at
+ */
 function entryRow(draft, rule, at) {
   const fields = new Fields(draft, [...ENTRY, at]);
   const times = rule.times ?? (rule.in_and_out || rule.times_a_day || rule.pause ? "any" : "1");
@@ -24,8 +28,16 @@ function entryRow(draft, rule, at) {
     if (["1", "any"].includes(rule.times)) delete rule.times;
     draft.redraw();
   }
-  /** These keys would change the default number of entries behind the form's back. @param {string} key */
-  const pinning = (key) => ({ set: (/** @type {string} */ value) => ((rule.times ??= times), fields.set(key, value)) });
+  /**
+   * These keys would change the default number of entries behind the form's back.
+   * @param {string} key
+   */
+  const pinning = (key) => ({
+    set: (/** @type {string} */ value) => {
+      rule.times ??= times;
+      fields.set(key, value);
+    },
+  });
   const row = fields.row(t("terms.entry", { number: at + 1 }), [
     grid(
       fields.time("from", { label: t("terms.entry.from") }),
@@ -55,9 +67,9 @@ function entryRow(draft, rule, at) {
 /** @param {Draft} draft */
 export function entryForm(draft) {
   const { event, zone } = draft.page;
-  const rows = draft.rows(ENTRY).map((rule, at) => entryRow(draft, rule, at));
+  const rows = draft.rows(ENTRY).map((rule, index) => entryRow(draft, rule, index));
   const add = addButton(draft, ENTRY, t("terms.entry.add"), () =>
-    event.starts_at ? { from: clockAt(Date.parse(event.starts_at) - 3600000, zone) } : { times: "1" },
+    event.starts_at ? { from: toLocalTime(Date.parse(event.starts_at) - 3600000, zone) } : { times: "1" },
   );
   return panel(
     {

@@ -2,7 +2,7 @@
 
 import { now } from "../api.js";
 import { badge, callout, panel } from "../components.js";
-import { button, field, fill, h, quiet, select } from "../dom.js";
+import { button, field, fill, h, mutedText, select } from "../dom.js";
 import { detail, money, t, time } from "../text.js";
 import { line } from "../tickets.js";
 import { nameOf, needsCode } from "./draft.js";
@@ -12,7 +12,10 @@ import { nameOf, needsCode } from "./draft.js";
 
 const TICKETS_MAX = 100;
 
-/** @param {number} minor @param {Examples} examples */
+/**
+ * @param {number} minor
+ * @param {Examples} examples
+ */
 export const amount = (minor, { quote, decimals }) => money(minor, { currency: quote?.currency ?? "", decimals });
 
 /** @param {(Child[] | false)[]} steps Each has a time and what happens then. */
@@ -23,18 +26,26 @@ export const timeline = (steps) =>
     steps.map((step) => step && h("li", {}, h("small", {}, step[0]), step.slice(1))),
   );
 
-/** Adds up the amounts that have the same name. @param {[string, number][]} parts */
+/**
+ * Adds up the amounts that have the same name.
+ * @param {[string, number][]} parts
+ */
 const byName = (parts) => [
   ...parts.reduce((sums, [name, minor]) => sums.set(name, (sums.get(name) ?? 0) + minor), new Map()),
 ];
 
-/** @param {Draft} draft @param {Examples} examples @param {boolean} explains Whether to say why a discount without a code is missing. */
+/**
+ * @param {Draft} draft
+ * @param {Examples} examples
+ * @param {boolean} explains Whether to say why a discount without a code is missing.
+ */
 function bill(draft, examples, explains = false) {
   const { quote, refusal } = examples;
-  if (!quote)
+  if (!quote) {
     return refusal
       ? callout("warn", t("terms.example.refused", { why: detail(refusal) }))
-      : quiet(t("terms.example.empty"));
+      : mutedText(t("terms.example.empty"));
+  }
   const { tickets, fees, tax, total } = quote;
   /** @param {string} kind */
   const label = (kind) =>
@@ -65,16 +76,20 @@ function bill(draft, examples, explains = false) {
   ];
 }
 
-/** @param {Draft} draft @param {Examples} examples */
+/**
+ * @param {Draft} draft
+ * @param {Examples} examples
+ */
 function refunds(draft, examples) {
   const paid = bill(draft, examples);
   if (!examples.quote) return paid;
   const final = draft.types.find(
     (type) => draft.count(type) && draft.get(["policy", "returns", "never"])?.includes(type.id),
   );
-  if (!examples.refunds.length)
+  if (!examples.refunds.length) {
     return [paid, callout("", final ? t("terms.example.final", { type: nameOf(final) }) : t("terms.example.never"))];
-  const isRising = examples.refunds.some((tier, at, all) => at > 0 && tier.amount > all[at - 1].amount);
+  }
+  const isRising = examples.refunds.some((tier, index, all) => index > 0 && tier.amount > all[index - 1].amount);
   return [
     paid,
     isRising && callout("warn", t("terms.example.rising")),
@@ -94,7 +109,10 @@ function refunds(draft, examples) {
   ];
 }
 
-/** @param {Draft} draft @param {Examples} examples */
+/**
+ * @param {Draft} draft
+ * @param {Examples} examples
+ */
 function scans(draft, { scans: all }) {
   const { zone } = draft.page;
   /** @param {Examples["scans"][number]} scan */
@@ -103,7 +121,10 @@ function scans(draft, { scans: all }) {
       t(`terms.visit.${visit}`, { time: time(at, zone, "day") }),
       badge([t(`terms.scan.${result}`), door && ` · ${door}`], result === "admitted" ? "good" : "bad"),
     );
-  /** @param {string} title @param {Examples["scans"]} some */
+  /**
+   * @param {string} title
+   * @param {Examples["scans"]} some
+   */
   const box = (title, some) =>
     some.length > 0 && h("div", { class: "inset terms-bill" }, h("h3", {}, title), some.map(verdict));
   const type = nameOf(draft.types.find((one) => draft.count(one)) ?? draft.types[0]);
@@ -120,7 +141,10 @@ function scans(draft, { scans: all }) {
   ];
 }
 
-/** @param {Draft} draft @param {Examples} examples */
+/**
+ * @param {Draft} draft
+ * @param {Examples} examples
+ */
 function salesWindow({ page: { event, zone } }, { sale_opens_at: opens, sale_closes_at: closes }) {
   const [hasOpened, hasClosed] = [opens, closes].map((at) => at && Date.parse(at) <= now());
   const isWaiting = opens ? !hasOpened : event.phase === "announced";
@@ -146,19 +170,24 @@ const VIEWS = { refunds, entry: scans, window: salesWindow };
 /** @param {Draft} draft */
 function orderFields(draft) {
   const { order, saved } = draft;
-  /** @param {string} label @param {HTMLInputElement | HTMLSelectElement} control @param {(value: string) => unknown} set */
-  const bound = (label, control, set) => (
-    control.addEventListener("input", () => (set(control.value), draft.changed())),
-    field(label, control)
-  );
+  /**
+   * @param {string} label
+   * @param {HTMLInputElement | HTMLSelectElement} control
+   * @param {(value: string) => unknown} set
+   */
+  const bound = (label, control, set) => {
+    control.addEventListener("input", () => {
+      set(control.value);
+      draft.changed();
+    });
+    return field(label, control);
+  };
   const band = select(
     {},
     saved.categories.map((name) => [name, name]),
   );
-  const [code, counts] = [
-    h("input", { autocomplete: "off", spellcheck: "false" }),
-    h("div", { class: "terms-counts" }),
-  ];
+  const code = h("input", { autocomplete: "off", spellcheck: "false" });
+  const counts = h("div", { class: "terms-counts" });
   const element = h(
     "details",
     {},
@@ -181,7 +210,8 @@ function orderFields(draft) {
     ),
   );
   draft.addEventListener("preview", () => {
-    [band.value, code.value] = [order.category, order.code];
+    band.value = order.category;
+    code.value = order.code;
     if (counts.contains(document.activeElement)) return;
     fill(
       counts,
@@ -197,13 +227,15 @@ function orderFields(draft) {
   return element;
 }
 
-/** Returns the card, and the function that fills it for a tab. @param {Draft} draft @param {() => unknown} showError */
+/**
+ * Returns the card, and the function that fills it for a tab.
+ * @param {Draft} draft
+ * @param {() => unknown} showError
+ */
 export function exampleCard(draft, showError) {
-  const [result, about, fields] = [
-    h("div", { class: "stack terms-result", "aria-live": "polite" }),
-    h("span"),
-    orderFields(draft),
-  ];
+  const result = h("div", { class: "stack terms-result", "aria-live": "polite" });
+  const about = h("span");
+  const fields = orderFields(draft);
   const element = h(
     "div",
     { class: "sticky terms-example" },
@@ -211,7 +243,8 @@ export function exampleCard(draft, showError) {
   );
   /** @param {string} tab */
   function show(tab) {
-    const [{ category, code, counter }, examples] = [draft.order, draft.preview?.examples];
+    const { category, code, counter } = draft.order;
+    const examples = draft.preview?.examples;
     fields.hidden = tab === "window";
     fill(
       about,
@@ -219,7 +252,7 @@ export function exampleCard(draft, showError) {
         ? t("terms.example.buyers")
         : [category, t(counter ? "terms.counter" : "terms.shop"), code].filter(Boolean).join(" · "),
     );
-    if (draft.failure)
+    if (draft.failure) {
       fill(
         result,
         callout(
@@ -228,12 +261,12 @@ export function exampleCard(draft, showError) {
           button(t("problem.again"), () => draft.refresh(), "small"),
         ),
       );
-    else if (!examples)
+    } else if (!examples) {
       fill(
         result,
         callout("warn", h("p", {}, t("terms.example.invalid")), button(t("terms.example.fix"), showError, "small")),
       );
-    else fill(result, VIEWS[tab]?.(draft, examples) ?? bill(draft, examples, ["codes", "files"].includes(tab)));
+    } else fill(result, VIEWS[tab]?.(draft, examples) ?? bill(draft, examples, ["codes", "files"].includes(tab)));
   }
   return { element, show };
 }

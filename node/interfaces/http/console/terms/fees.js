@@ -13,13 +13,17 @@ const PERCENT_SIGN = /\s*[%％٪]/;
 /** @param {Draft} draft */
 function taxFields(draft) {
   const fields = new Fields(draft, ["prices", "tax"]);
-  /** The file needs a rate beside any other key. @param {string} key @param {unknown} value */
+  /**
+   * The file needs a rate beside any other key.
+   * @param {string} key
+   * @param {unknown} value
+   */
   function set(key, value) {
     fields.set(key, value);
     const { tax } = draft.values.prices;
     draft.set(fields.path, Object.keys(tax).length ? { rate: "0", ...tax } : null);
   }
-  const ways = [
+  const options = [
     ["true", t("terms.tax.included")],
     ["false", t("terms.tax.added")],
   ];
@@ -27,36 +31,40 @@ function taxFields(draft) {
     fields.path,
     grid(
       fields.percent("rate", { placeholder: "0", set: (rate) => set("rate", rate) }),
-      fields.select("included", ways, {
+      fields.select("included", options, {
         value: String(fields.get("included") ?? true),
-        set: (way) => set("included", way === "true" ? null : false),
+        set: (option) => set("included", option === "true" ? null : false),
       }),
     ),
   );
 }
 
-/** @param {Draft} draft @param {import("./draft.js").Row} fee @param {number} at */
+/**
+ * @param {Draft} draft
+ * @param {import("./draft.js").Row} fee
+ * @param {number} at
+ */
 function feeRow(draft, fee, at) {
   const fields = new Fields(draft, [...FEES, at]);
   const isShare = PERCENT_SIGN.test(fee.amount ?? "");
   /** @param {string} amount */
   const bare = (amount = "") => amount.replace(PERCENT_SIGN, "");
-  /** @param {string} way */
-  function charge(way) {
-    const [kind, per] = way.split(".");
+  /** @param {string} option */
+  function charge(option) {
+    const [kind, per] = option.split(".");
     fee.per = per;
     fields.set("amount", bare(fee.amount) + (kind === "share" ? "%" : ""));
     if (kind === "share") delete fee.on_free_tickets;
     draft.redraw();
   }
-  const ways = ["fixed.ticket", "fixed.order", "share.ticket", "share.order"].map((way) => [
-    way,
-    t(`terms.fee.${way}`),
+  const options = ["fixed.ticket", "fixed.order", "share.ticket", "share.order"].map((option) => [
+    option,
+    t(`terms.fee.${option}`),
   ]);
   return fields.row(t("terms.fee", { number: at + 1 }), [
     grid(
       fields.text("name"),
-      fields.select("per", ways, { value: `${isShare ? "share" : "fixed"}.${fee.per ?? "ticket"}`, set: charge }),
+      fields.select("per", options, { value: `${isShare ? "share" : "fixed"}.${fee.per ?? "ticket"}`, set: charge }),
       isShare
         ? fields.percent("amount", { value: bare(fee.amount), set: (share) => (fee.amount = `${bare(share)}%`) })
         : fields.amount("amount"),
@@ -89,7 +97,7 @@ export function feesForm(draft) {
       group(
         FEES,
         fees.length
-          ? [fees.map((fee, at) => feeRow(draft, fee, at)), bar(add)]
+          ? [fees.map((fee, index) => feeRow(draft, fee, index)), bar(add)]
           : empty("receipt", t("terms.fees.none"), null, add),
       ),
     ),

@@ -27,28 +27,44 @@ let lastId = 0;
 /** @param {Path} path */
 export const pathKey = (path) => JSON.stringify(path.map(String));
 
-/** Finds the element of a setting, or else that of the nearest group around it. @param {Element} root @param {Path} path @returns {HTMLElement | null} */
+/**
+ * Finds the element of a setting, or else that of the nearest group around it.
+ * @param {Element} root
+ * @param {Path} path
+ * @returns {HTMLElement | null}
+ */
 export const elementOf = (root, path) =>
   root.querySelector(`[data-path="${CSS.escape(pathKey(path))}"]`) ??
   (path.length ? elementOf(root, path.slice(0, -1)) : null);
 
-/** Marks the place for errors about a whole table or list. @param {Path} path @param {Child[]} children */
+/**
+ * Marks the place for errors about a whole table or list.
+ * @param {Path} path
+ * @param {Child[]} children
+ */
 export const group = (path, ...children) => h("div", { class: "stack", "data-path": pathKey(path) }, children);
 
 /** @param {Child[]} children */
 export const grid = (...children) => h("div", { class: "terms-fields" }, children);
 
-/** Returns a name that the others do not have. @param {string} name @param {unknown[]} taken */
+/**
+ * Returns a name that the others do not have.
+ * @param {string} name
+ * @param {unknown[]} taken
+ */
 export function unique(name, taken) {
   const known = new Set(taken.map((other) => String(other).toLowerCase()));
-  let made = name;
-  for (let number = 2; known.has(made.toLowerCase()); number++) made = `${name} ${number}`;
-  return made;
+  let candidate = name;
+  for (let number = 2; known.has(candidate.toLowerCase()); number++) candidate = `${name} ${number}`;
+  return candidate;
 }
 
 /** The controls for the keys of one table. */
 export class Fields {
-  /** @param {Draft} draft @param {Path} path */
+  /**
+   * @param {Draft} draft
+   * @param {Path} path
+   */
   constructor(draft, path) {
     this.draft = draft;
     this.path = path;
@@ -59,12 +75,18 @@ export class Fields {
     return this.draft.get([...this.path, key]);
   }
 
-  /** @param {string} key @param {unknown} value */
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   */
   set(key, value) {
     this.draft.set([...this.path, key], value);
   }
 
-  /** @param {string} key @param {Options} options */
+  /**
+   * @param {string} key
+   * @param {Options} options
+   */
   #bind(
     key,
     { label = t(`terms.key.${key}`), value = this.get(key), set = (entered) => this.set(key, entered), ...rest },
@@ -72,7 +94,12 @@ export class Fields {
     return { label, value, set, ...rest, place: { "data-path": pathKey([...this.path, key]) } };
   }
 
-  /** @param {string} key @param {Options} options @param {HTMLElement} control @param {Child} shown */
+  /**
+   * @param {string} key
+   * @param {Options} options
+   * @param {HTMLElement} control
+   * @param {Child} shown
+   */
   #labelled(key, options, control, shown = control) {
     const { label, hint, place } = this.#bind(key, options);
     control.id = `terms-${++lastId}`;
@@ -86,7 +113,12 @@ export class Fields {
     );
   }
 
-  /** @param {string} key @param {Options} options @param {import("../dom.js").Attributes} attributes `data-kind` chooses the error's text. @param {Child} [unit] */
+  /**
+   * @param {string} key
+   * @param {Options} options
+   * @param {import("../dom.js").Attributes} attributes `data-kind` chooses the error's text.
+   * @param {Child} [unit]
+   */
   text(key, options = {}, attributes = {}, unit) {
     const { value, set, placeholder, readonly } = this.#bind(key, options);
     const control = h("input", { value, placeholder, readonly, autocomplete: "off", ...attributes });
@@ -94,27 +126,43 @@ export class Fields {
     return this.#labelled(key, options, control, unit ? affix(control, unit) : control);
   }
 
-  /** @param {string} key @param {Options} [options] */
+  /**
+   * @param {string} key
+   * @param {Options} [options]
+   */
   amount(key, options) {
     return this.text(key, options, { inputmode: "decimal", "data-kind": "amount" }, this.draft.values.prices.currency);
   }
 
-  /** @param {string} key @param {Options} [options] */
+  /**
+   * @param {string} key
+   * @param {Options} [options]
+   */
   percent(key, options) {
     return this.text(key, options, { inputmode: "decimal", "data-kind": "percent" }, "%");
   }
 
-  /** @param {string} key @param {Options} [options] */
+  /**
+   * @param {string} key
+   * @param {Options} [options]
+   */
   count(key, options) {
     return this.text(key, { placeholder: t("terms.unlimited"), ...options }, { inputmode: "numeric" });
   }
 
-  /** @param {string} key @param {Options} [options] */
+  /**
+   * @param {string} key
+   * @param {Options} [options]
+   */
   time(key, options) {
     return this.text(key, options, { type: "datetime-local", max: "9999-12-31T23:59" });
   }
 
-  /** A list that is typed with commas. @param {string} key @param {Options} options */
+  /**
+   * A list that is typed with commas.
+   * @param {string} key
+   * @param {Options} options
+   */
   words(key, options = {}) {
     const { value, set } = this.#bind(key, options);
     /** @param {string} text */
@@ -128,7 +176,10 @@ export class Fields {
     return this.text(key, { ...options, value: value?.join(", ") ?? "", set: split }, { spellcheck: "false" });
   }
 
-  /** @param {string} key @param {Options} options */
+  /**
+   * @param {string} key
+   * @param {Options} options
+   */
   duration(key, options = {}) {
     const { label, value = "", set } = this.#bind(key, options);
     const [, count, written] = /^(.*?)\s*([a-z]*)$/.exec(value.toLowerCase()) ?? [];
@@ -143,7 +194,12 @@ export class Fields {
     return this.#labelled(key, options, control, h("div", { class: "terms-duration", oninput }, control, unit));
   }
 
-  /** A value that is not among the choices is offered as it is. @param {string} key @param {string[][]} choices @param {Options} options */
+  /**
+   * A value that is not among the choices is offered as it is.
+   * @param {string} key
+   * @param {string[][]} choices
+   * @param {Options} options
+   */
   select(key, choices, options = {}) {
     const { value = choices[0][0], set } = this.#bind(key, options);
     const control = select(
@@ -155,7 +211,11 @@ export class Fields {
     return this.#labelled(key, options, control);
   }
 
-  /** @param {string} key @param {Options} options @param {boolean} otherwise What a missing key means. */
+  /**
+   * @param {string} key
+   * @param {Options} options
+   * @param {boolean} otherwise What a missing key means.
+   */
   check(key, options = {}, otherwise = false) {
     const { label, value = otherwise, set, place } = this.#bind(key, options);
     const control = h("input", { type: "checkbox", checked: value });
@@ -163,7 +223,11 @@ export class Fields {
     return h("div", place, h("label", { class: "check" }, control, label));
   }
 
-  /** @param {string} key @param {string[][]} choices @param {Options} options */
+  /**
+   * @param {string} key
+   * @param {string[][]} choices
+   * @param {Options} options
+   */
   checks(key, choices, options = {}) {
     const { label, value = [], set, place } = this.#bind(key, options);
     const others = /** @type {string[]} */ (value).filter((one) => choices.every(([known]) => known !== one));
@@ -177,7 +241,7 @@ export class Fields {
       h(
         "div",
         { class: "terms-checks" },
-        boxes.map((box, at) => h("label", { class: "check" }, box, all[at][1])),
+        boxes.map((box, index) => h("label", { class: "check" }, box, all[index][1])),
       ),
     );
   }
@@ -207,10 +271,14 @@ export class Fields {
     ]);
   }
 
-  /** Folds the rarer settings away. The summary counts those in use, and a note names those that only the file shows.
-   * @param {string[]} above The keys outside the fold. @param {Child[]} children */
+  /**
+   * Folds the rarer settings away. The summary counts those in use, and a note names those that only the file shows.
+   * @param {string[]} above The keys outside the fold.
+   * @param {Child[]} children
+   */
   more(above, ...children) {
-    const [row, body] = [this.draft.get(this.path), h("div", { class: "stack" }, children)];
+    const row = this.draft.get(this.path);
+    const body = h("div", { class: "stack" }, children);
     const inUse = Object.keys(row).filter((key) => !above.includes(key));
     const hidden = inUse.filter((key) => !elementOf(body, [...this.path, key]));
     if (hidden.length) body.append(h("small", {}, t("terms.hidden", { keys: hidden.join(", ") })));
@@ -224,10 +292,15 @@ export class Fields {
     return fold;
   }
 
-  /** Frames this table as a row of its list. @param {string} name @param {Child} content
-   * @param {(() => unknown) | null} removed Tidies up after its removal. Null: the row cannot be removed. */
+  /**
+   * Frames this table as a row of its list.
+   * @param {string} name
+   * @param {Child} content
+   * @param {(() => unknown) | null} removed Tidies up after its removal. Null: the row cannot be removed.
+   */
   row(name, content, removed = () => {}) {
-    const [list, row] = [this.path.slice(0, -1), this.draft.get(this.path)];
+    const list = this.path.slice(0, -1);
+    const row = this.draft.get(this.path);
     const remove = () => {
       this.draft.set(
         list,
@@ -245,7 +318,13 @@ export class Fields {
   }
 }
 
-/** A button that appends a row to a list. @param {Draft} draft @param {Path} list @param {string} label @param {() => Row} make */
+/**
+ * A button that appends a row to a list.
+ * @param {Draft} draft
+ * @param {Path} list
+ * @param {string} label
+ * @param {() => Row} make
+ */
 export const addButton = (draft, list, label, make) =>
   button(
     [icon("plus"), label],
@@ -257,11 +336,16 @@ export const addButton = (draft, list, label, make) =>
     "small",
   );
 
-/** Words an error for a form. The node's sentences are written for a file. @param {Api["TermsError"]} error @param {string} [kind] */
+/**
+ * Rephrases an error for a form. The node's sentences are written for a file.
+ * @param {Api["TermsError"]} error
+ * @param {string} [kind]
+ */
 export function errorText({ message, path }, kind) {
   if (/ is missing$|^must be a non-empty/.test(message)) return t("terms.error.missing");
-  if (["types", "never", "of"].includes(path.at(-2) ?? "") && message.startsWith("unknown"))
+  if (["types", "never", "of"].includes(path.at(-2) ?? "") && message.startsWith("unknown")) {
     return t("terms.error.type");
+  }
   if (message.startsWith("`until` must be after")) return t("terms.error.period");
   if (message.startsWith("`before` counts back")) return t("terms.error.start");
   if (kind && message.startsWith('"')) return t(`terms.error.${kind}`);
@@ -272,7 +356,11 @@ export function errorText({ message, path }, kind) {
   return text[0].toUpperCase() + text.slice(1);
 }
 
-/** Shows each error beside its field. @param {Element} root @param {Api["TermsError"][]} errors */
+/**
+ * Shows each error beside its field.
+ * @param {Element} root
+ * @param {Api["TermsError"][]} errors
+ */
 export function showErrors(root, errors) {
   for (const old of root.querySelectorAll(".terms-error")) old.remove();
   for (const old of root.querySelectorAll("[aria-invalid]")) old.ariaInvalid = null;

@@ -1,38 +1,50 @@
 // The advanced view: the price list and the policy as text, with the forms' unsaved changes.
 
 import { get } from "../api.js";
-import { action, ask } from "../ask.js";
+import { action, formDialog } from "../ask.js";
 import { panel, saveFile } from "../components.js";
-import { button, field, h, quiet, select } from "../dom.js";
+import { button, field, h, mutedText, select } from "../dom.js";
 import { t } from "../text.js";
 import { FILES } from "./draft.js";
 import { pathKey } from "./fields.js";
 
-/** @param {Page} page @param {(text: string) => void} load */
+/**
+ * @param {Page} page
+ * @param {(text: string) => void} load
+ */
 async function chooseVersion({ path }, load) {
   const { version: latest } = await get(`${path}/prices`);
-  const versions = Array.from({ length: latest }, (_, at) => [
-    latest - at,
-    t("prices.version", { number: latest - at }),
+  const versions = Array.from({ length: latest }, (_, index) => [
+    latest - index,
+    t("prices.version", { number: latest - index }),
   ]);
-  ask(
+  formDialog(
     t("terms.file.version"),
     [
-      quiet(t("terms.file.version.hint")),
+      mutedText(t("terms.file.version.hint")),
       field(t("prices.versions"), select({ name: "version" }, versions, latest - 1)),
     ],
     async ({ version }) => load((await get(`${path}/prices?version=${version}`)).file),
   );
 }
 
-/** @param {import("./draft.js").Draft} draft @param {"prices" | "policy"} part */
+/**
+ * @param {import("./draft.js").Draft} draft
+ * @param {"prices" | "policy"} part
+ */
 function filePanel(draft, part) {
   const text = draft.typed.has(part) ? draft.texts[part] : (draft.preview ?? draft.saved)[part].text;
   const title = t(`terms.file.${part}`);
   const editor = h("textarea", { rows: part === "prices" ? 20 : 12, spellcheck: "false", "aria-label": title }, text);
-  editor.addEventListener("input", () => ((draft.texts[part] = editor.value), draft.typed.add(part)));
+  editor.addEventListener("input", () => {
+    draft.texts[part] = editor.value;
+    draft.typed.add(part);
+  });
   /** @param {string} loaded */
-  const load = (loaded) => ((editor.value = loaded), editor.dispatchEvent(new Event("input", { bubbles: true })));
+  const load = (loaded) => {
+    editor.value = loaded;
+    editor.dispatchEvent(new Event("input", { bubbles: true }));
+  };
   const file = h("input", { type: "file", accept: ".toml,.txt", hidden: true });
   file.addEventListener("change", async () => {
     if (!file.files?.length) return;
@@ -56,4 +68,4 @@ function filePanel(draft, part) {
 }
 
 /** @param {import("./draft.js").Draft} draft */
-export const filesForm = (draft) => [quiet(t("terms.files.hint")), FILES.map((part) => filePanel(draft, part))];
+export const filesForm = (draft) => [mutedText(t("terms.files.hint")), FILES.map((part) => filePanel(draft, part))];

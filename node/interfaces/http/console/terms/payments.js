@@ -9,12 +9,17 @@ import { Fields, grid, group } from "./fields.js";
 export function paymentsForm(draft) {
   const policy = new Fields(draft, ["policy"]);
   const hint = (/** @type {string} */ key) => ({ hint: t(`payments.hint.${key}`) });
-  /** A table that a checkbox adds or removes. @param {string} key @param {object} usual @param {(fields: Fields) => Child} content */
-  function optional(key, usual, content) {
-    const set = (/** @type {boolean} */ isOn) => (
-      policy.set(key, isOn ? structuredClone(draft.initial.policy[key] ?? usual) : null),
-      draft.redraw()
-    );
+  /**
+   * A table that a checkbox adds or removes.
+   * @param {string} key
+   * @param {object} defaults
+   * @param {(fields: Fields) => Child} content
+   */
+  function optional(key, defaults, content) {
+    const set = (/** @type {boolean} */ isOn) => {
+      policy.set(key, isOn ? structuredClone(draft.initial.policy[key] ?? defaults) : null);
+      draft.redraw();
+    };
     return group(
       ["policy", key],
       policy.check(key, { label: t(`payments.offer.${key}`), value: Boolean(policy.get(key)), set }),

@@ -45,14 +45,23 @@ const CURRENCIES = Object.entries({
 /** An ID has at most 47 bytes, including the number that may make it unique. */
 const ID_BYTES = 43;
 
-/** Returns the values with which a first price list starts. @param {Page} page @param {string[]} categories */
+/**
+ * Returns the values with which a first price list starts.
+ * @param {Page} page
+ * @param {string[]} categories
+ */
 export const firstPrices = ({ zone, params }, categories) => ({
   currency: params.currency ?? CURRENCIES.find(([, zones]) => zones.test(zone))?.[0] ?? "EUR",
   type: [PRESETS[0]],
   prices: Object.fromEntries(categories.map((name) => [name, {}])),
 });
 
-/** Gives a ticket type another ID wherever it is used, or removes it there. @param {Draft} draft @param {string} old @param {string | null} id */
+/**
+ * Gives a ticket type another ID wherever it is used, or removes it there.
+ * @param {Draft} draft
+ * @param {string} old
+ * @param {string | null} id
+ */
 function replaceType(draft, old, id) {
   const rules = draft.rows(["prices", "rule"]);
   const bundles = id ? rules.map((rule) => rule.of ?? {}) : [];
@@ -73,7 +82,12 @@ function replaceType(draft, old, id) {
   if (returns?.never) returns.never = replaced(returns.never);
 }
 
-/** @param {Draft} draft @param {Row} type @param {number} at @param {() => void} renamed */
+/**
+ * @param {Draft} draft
+ * @param {Row} type
+ * @param {number} at
+ * @param {() => void} renamed
+ */
 function typeRow(draft, type, at, renamed) {
   const fields = new Fields(draft, [...TYPES, at]);
   /** @type {string[]} */
@@ -82,7 +96,10 @@ function typeRow(draft, type, at, renamed) {
   const tags =
     typeof type.name === "object" && !PRESETS.some(({ name }) => isSame(name, type.name)) ? Object.keys(type.name) : [];
   const tag = nameOf({ name: Object.fromEntries(tags.map((one) => [one, one])) });
-  /** Orders refer to the ID, so it follows the name only until the type is saved. @param {string} name */
+  /**
+   * Orders refer to the ID, so it follows the name only until the type is saved.
+   * @param {string} name
+   */
   function rename(name) {
     const isSaved = savedIds.includes(type.id);
     type.name = tag ? { ...type.name, [tag]: name } : name;
@@ -134,7 +151,11 @@ function priceTable(draft) {
     mark();
     const cells = draft.types.map((type) => {
       /** @param {string} price */
-      const set = (price) => (fields.set(type.id, price), (draft.order.category = category), mark());
+      const set = (price) => {
+        fields.set(type.id, price);
+        draft.order.category = category;
+        mark();
+      };
       return fields.text(
         type.id,
         { label: `${category}, ${nameOf(type)}`, placeholder: "–", set },
@@ -162,7 +183,7 @@ export function pricesForm(draft) {
         h(
           "div",
           {},
-          draft.types.map((type, at) => typeRow(draft, type, at, () => fill(prices, priceTable(draft)))),
+          draft.types.map((type, index) => typeRow(draft, type, index, () => fill(prices, priceTable(draft)))),
         ),
         bar(
           presets.map((preset) => addButton(draft, TYPES, nameOf(preset), () => structuredClone(preset))),

@@ -10,7 +10,10 @@ import { Fields, addButton, group } from "./fields.js";
 const RETURNS = ["policy", "returns"];
 const TIERS = [...RETURNS, "refund_tiers"];
 
-/** Suggests a tier with a later deadline than the last one, and half its refund. @param {import("./draft.js").Row} last */
+/**
+ * Suggests a tier with a later deadline than the last one, and half its refund.
+ * @param {import("./draft.js").Row} last
+ */
 function nextTier({ before = "", percent = "100" }) {
   const count = parseInt(before) || 0;
   const hours = /\d\s*w/i.test(before)
@@ -26,14 +29,21 @@ function nextTier({ before = "", percent = "100" }) {
   };
 }
 
-/** A table with only exceptions keeps the full refund, whereas an empty one allows none. @param {import("./draft.js").Row} [returns] */
+/**
+ * A table with only exceptions keeps the full refund, whereas an empty one allows none.
+ * @param {import("./draft.js").Row} [returns]
+ */
 function modeOf(returns) {
   if (returns?.refund_tiers?.length) return "tiers";
   const keys = Object.keys(returns ?? { never: [] });
   return keys.length && keys.every((key) => ["never", "booking_fees_too"].includes(key)) ? "always" : "none";
 }
 
-/** Writes the table so that it has this meaning. @param {Draft} draft @param {string} mode */
+/**
+ * Writes the table so that it has this meaning.
+ * @param {Draft} draft
+ * @param {string} mode
+ */
 function setMode(draft, mode) {
   const returns = (draft.values.policy.returns ??= {});
   if (modeOf(returns) === mode) return;
@@ -45,7 +55,10 @@ function setMode(draft, mode) {
   if (!Object.keys(returns).length) draft.set(RETURNS, null);
 }
 
-/** @param {Fields} fields @param {string} [label] That of the percentage. */
+/**
+ * @param {Fields} fields
+ * @param {string} [label] That of the percentage.
+ */
 const tierFields = (fields, label) =>
   h(
     "div",
@@ -57,7 +70,8 @@ const tierFields = (fields, label) =>
 
 /** @param {Draft} draft */
 export function refundsForm(draft) {
-  const [fields, tiers] = [new Fields(draft, RETURNS), draft.rows(TIERS)];
+  const fields = new Fields(draft, RETURNS);
+  const tiers = draft.rows(TIERS);
   let mode = modeOf(draft.get(RETURNS));
   const modes = choices(
     t("terms.refunds.mode"),
@@ -69,20 +83,20 @@ export function refundsForm(draft) {
     })),
     mode,
   );
-  modes.addEventListener(
-    "input",
-    ({ target }) => ((mode = /** @type {HTMLInputElement} */ (target).value), draft.redraw()),
-  );
-  const rows = tiers.map((_, at) => {
-    const tier = new Fields(draft, [...TIERS, at]);
-    return tier.row(t("terms.tier", { number: at + 1 }), tierFields(tier), tiers.length > 1 ? undefined : null);
+  modes.addEventListener("input", ({ target }) => {
+    mode = /** @type {HTMLInputElement} */ (target).value;
+    draft.redraw();
+  });
+  const rows = tiers.map((_, index) => {
+    const tier = new Fields(draft, [...TIERS, index]);
+    return tier.row(t("terms.tier", { number: index + 1 }), tierFields(tier), tiers.length > 1 ? undefined : null);
   });
   /** @param {boolean} isAllowed */
-  const allowExchanges = (isAllowed) => (
-    fields.set("exchange", isAllowed ? { before: "24 hours" } : null),
-    draft.redraw()
-  );
-  const transfers = ["gift", "none", "face value", "free"].map((way) => [way, t(`terms.transfer.${way}`)]);
+  const allowExchanges = (isAllowed) => {
+    fields.set("exchange", isAllowed ? { before: "24 hours" } : null);
+    draft.redraw();
+  };
+  const transfers = ["gift", "none", "face value", "free"].map((option) => [option, t(`terms.transfer.${option}`)]);
   return h(
     "div",
     { class: "stack", oninput: () => setMode(draft, mode) },

@@ -2,18 +2,34 @@
 
 import { callout, panel } from "../components.js";
 import { bar, button, link } from "../dom.js";
-import { clockAt, t } from "../text.js";
+import { t, toLocalTime } from "../text.js";
 import { Fields, grid, group } from "./fields.js";
 
 /** @param {import("./draft.js").Draft} draft */
 export function windowForm(draft) {
   const { event, listing, zone, href } = draft.page;
   const fields = new Fields(draft, ["window"]);
-  /** @param {string} label @param {string} key @param {string} value */
-  const preset = (label, key, value) => button(label, () => (fields.set(key, value), draft.redraw()), "small");
-  /** @param {string} label @param {number} minutes */
+  /**
+   * @param {string} label
+   * @param {string} key
+   * @param {string} value
+   */
+  const preset = (label, key, value) =>
+    button(
+      label,
+      () => {
+        fields.set(key, value);
+        draft.redraw();
+      },
+      "small",
+    );
+  /**
+   * @param {string} label
+   * @param {number} minutes
+   */
   const beforeStart = (label, minutes) =>
-    event.starts_at && preset(label, "sale_closes_at", clockAt(Date.parse(event.starts_at) - minutes * 60000, zone));
+    event.starts_at &&
+    preset(label, "sale_closes_at", toLocalTime(Date.parse(event.starts_at) - minutes * 60000, zone));
   return panel(
     { title: t("terms.tab.window"), icon: "clock", hint: t("terms.window.hint", { zone }) },
     group(

@@ -1,4 +1,4 @@
-// Saves the draft, and words what the node finds in the way.
+// Saves the draft, and describes the errors and conflicts that the node reports.
 
 import { send } from "../api.js";
 import { showWarnings } from "../ask.js";
@@ -9,32 +9,48 @@ import { errorText } from "./fields.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 
-/** Spells out a setting's value. @param {unknown} value @returns {string} */
+/**
+ * Spells out a setting's value.
+ * @param {unknown} value
+ * @returns {string}
+ */
 export function valueText(value) {
   if (value == null || value === "") return t("terms.value.none");
   if (typeof value === "boolean") return t(`terms.value.${value}`);
   if (Array.isArray(value)) return value.map(valueText).join("; ") || t("terms.value.none");
-  if (typeof value === "object")
+  if (typeof value === "object") {
     return Object.entries(value)
       .map(([key, inner]) => `${word("terms.key", key)}: ${valueText(inner)}`)
       .join(", ");
+  }
   return /^\d{4}-\d\d-\d\dT[\d:]+$/.test(String(value)) && Date.parse(`${value}Z`)
     ? time(`${value}Z`, "UTC", "start")
     : String(value);
 }
 
-/** @param {Draft} draft @param {string[]} path */
+/**
+ * @param {Draft} draft
+ * @param {string[]} path
+ */
 function settingName(draft, [, table, ...keys]) {
   /** @param {string} key */
   const named = (key) => nameOf(draft.types.find(({ id }) => id === key) ?? { id: word("terms.key", key) });
   return [table === "fee" ? t("terms.fees") : word("terms.key", table), ...keys.map(named)].join(" › ");
 }
 
-/** @param {Draft} draft @param {Api["EventEntry"][]} dates @param {Record<string, string>} options Those of the dialog that chooses dates. */
+/**
+ * @param {Draft} draft
+ * @param {Api["EventEntry"][]} dates
+ * @param {Record<string, string>} options Those of the dialog that chooses dates.
+ */
 export async function saveDraft(draft, dates, { replace, relative }) {
   const { page } = draft;
   const [edits, whole] = structuredClone([draft.edits(), draft.edits(true)]);
-  /** @param {Api["EventEntry"]} date @param {Api["ChangeTermsInput"]["on_conflict"]} [on_conflict] @returns {Api["ChangeTermsInput"]} */
+  /**
+   * @param {Api["EventEntry"]} date
+   * @param {Api["ChangeTermsInput"]["on_conflict"]} [on_conflict]
+   * @returns {Api["ChangeTermsInput"]}
+   */
   function body(date, on_conflict) {
     if (isThis(page, date)) return { ...edits, on_conflict };
     const change = replace ? { ...whole, on_conflict: /** @type {const} */ ("replace") } : { ...edits, on_conflict };

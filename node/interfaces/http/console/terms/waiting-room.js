@@ -1,10 +1,10 @@
 // The form that enables or changes the waiting rooms of one or several performances.
 
 import { get, now, send } from "../api.js";
-import { partly } from "../ask.js";
+import { rethrowPartial } from "../ask.js";
 import { callout, empty, panel } from "../components.js";
-import { bar, check, fill, h, input, quiet, values } from "../dom.js";
-import { clockAt, duration, momentOf, t } from "../text.js";
+import { bar, check, fill, h, input, mutedText, values } from "../dom.js";
+import { duration, t, toLocalTime, toTimestamp } from "../text.js";
 import { decide, saveButtons, saveDates } from "./dates.js";
 import { timeline } from "./example.js";
 import { grid } from "./fields.js";
@@ -21,14 +21,17 @@ const CHANGEABLE = Object.entries({
 });
 const LOBBY_MS = 1800000;
 
-/** @param {Http.EventPath} path @param {string} zone */
+/**
+ * @param {Http.EventPath} path
+ * @param {string} zone
+ */
 async function read(path, zone) {
   const event = await get(path);
   const queue = event.has_waiting_room ? await get(`${path}/queue`) : null;
   /** @type {Settings | null} */
   const settings = queue && {
-    lobby: clockAt(queue.lobby_at, zone),
-    opens: clockAt(queue.opens_at, zone),
+    lobby: toLocalTime(queue.lobby_at, zone),
+    opens: toLocalTime(queue.opens_at, zone),
     pace: String(queue.per_minute ?? ""),
     high_demand: queue.high_demand ? "on" : "",
     minutes: String(queue.pass_life_s / 60),
@@ -37,17 +40,23 @@ async function read(path, zone) {
   return { event, queue, settings };
 }
 
-/** @param {Http.EventPath} path @param {string} zone @param {Awaited<ReturnType<typeof read>>} room @param {Settings} given */
-async function write(path, zone, { queue, settings }, given) {
-  const times = { lobby_at: momentOf(given.lobby, zone), opens_at: momentOf(given.opens, zone) };
-  const [per_minute, high_demand] = [Number(given.pace) || null, Boolean(given.high_demand)];
+/**
+ * @param {Http.EventPath} path
+ * @param {string} zone
+ * @param {Awaited<ReturnType<typeof read>>} room
+ * @param {Settings} formData
+ */
+async function write(path, zone, { queue, settings }, formData) {
+  const times = { lobby_at: toTimestamp(formData.lobby, zone), opens_at: toTimestamp(formData.opens, zone) };
+  const per_minute = Number(formData.pace) || null;
+  const high_demand = Boolean(formData.high_demand);
   if (!queue || !settings) {
     return send("POST", `${path}/queue`, {
       ...times,
       per_minute,
       high_demand,
-      pass_life_s: Math.round(Number(given.minutes) * 60),
-      pass_tickets: Number(given.tickets),
+      pass_life_s: Math.round(Number(formData.minutes) * 60),
+      pass_tickets: Number(formData.tickets),
     });
   }
   const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
@@ -55,29 +64,36 @@ async function write(path, zone, { queue, settings }, given) {
     { keys: ["lobby", "opens"], call: () => send("PUT", `${path}/queue/times`, times) },
     { keys: ["pace"], call: () => send("PUT", `${path}/queue`, { paused, closed, at_the_desk, hold_ms, per_minute }) },
     { keys: ["high_demand"], call: () => send("PUT", `${path}/queue/options`, { high_demand }) },
-  ].filter(({ keys }) => keys.some((key) => given[key] !== settings[key]));
-  for (const [at, { call }] of calls.entries()) await call().catch(at ? partly : null);
+  ].filter(({ keys }) => keys.some((key) => formData[key] !== settings[key]));
+  for (const [at, { call }] of calls.entries()) await call().catch(at ? rethrowPartial : null);
 }
 
-/** @param {Page} page @param {Api["EventEntry"][]} dates @param {Settings | null} base @param {Settings} given */
-function save(page, dates, base, given) {
-  const edited = CHANGEABLE.filter(([key]) => given[key] !== base?.[key]);
+/**
+ * @param {Page} page
+ * @param {Api["EventEntry"][]} dates
+ * @param {Settings | null} base
+ * @param {Settings} formData
+ */
+function save(page, dates, base, formData) {
+  const edited = CHANGEABLE.filter(([key]) => formData[key] !== base?.[key]);
   /** @param {Settings | null} saved */
-  const conflicts = (saved) => edited.filter(([key]) => saved && ![base?.[key], given[key]].includes(saved[key]));
+  const conflicts = (saved) => edited.filter(([key]) => saved && ![base?.[key], formData[key]].includes(saved[key]));
   return saveDates(
     page,
     dates,
     async (path) => {
       const { event, settings } = await read(path, page.zone);
       const isAfterStart =
-        event.starts_at && given.opens !== settings?.opens && given.opens > clockAt(event.starts_at, page.zone);
+        event.starts_at &&
+        formData.opens !== settings?.opens &&
+        formData.opens > toLocalTime(event.starts_at, page.zone);
       return {
         cancelled: event.cancelled,
         errors:
           !settings && event.phase !== "announced" ? [t("queue.late")] : isAfterStart ? [t("terms.room.late")] : [],
         conflicts: conflicts(settings).map(([key, label]) => [
           t(label),
-          ...[settings?.[key], given[key]].map((value) => valueText(value === "on" || value)),
+          ...[settings?.[key], formData[key]].map((value) => valueText(value === "on" || value)),
         ]),
       };
     },
@@ -85,13 +101,17 @@ function save(page, dates, base, given) {
       const room = await read(path, page.zone);
       const kept = onConflict === "overwrite" ? [] : conflicts(room.settings);
       if (kept.length && onConflict === "refuse") throw new Error(t("terms.conflict.again"));
-      const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, given[key]]);
-      return write(path, page.zone, room, { ...given, ...room.settings, ...Object.fromEntries(changes) });
+      const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, formData[key]]);
+      return write(path, page.zone, room, { ...formData, ...room.settings, ...Object.fromEntries(changes) });
     },
   );
 }
 
-/** @param {Page} page @param {Settings} given @param {number} position */
+/**
+ * @param {Page} page
+ * @param {Settings} given
+ * @param {number} position
+ */
 const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_demand }, position) => [
   timeline([
     [valueText(lobby), t(high_demand ? "terms.room.joins.named" : "terms.room.joins")],
@@ -111,20 +131,25 @@ const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_d
     ],
   ]),
   2 * position > event.seats.free && callout("", t("terms.room.short", { seats: event.seats.free })),
-  event.sale_opens_at && clockAt(event.sale_opens_at, zone) > opens && callout("warn", t("terms.room.window")),
+  event.sale_opens_at && toLocalTime(event.sale_opens_at, zone) > opens && callout("warn", t("terms.room.window")),
 ];
 
-/** @param {Page} page @param {Api["EventEntry"][]} dates @param {() => unknown} saved */
+/**
+ * @param {Page} page
+ * @param {Api["EventEntry"][]} dates
+ * @param {() => unknown} saved
+ */
 export async function roomForm(page, dates, saved) {
   const { zone } = page;
   const { event, queue, settings } = await read(page.path, zone);
-  if (!queue && event.phase !== "announced")
+  if (!queue && event.phase !== "announced") {
     return h("div", { class: "card" }, empty("users", t("queue.none"), t("queue.late")));
+  }
   const opensMs = Date.parse(event.sale_opens_at ?? "") || (Math.ceil(now() / LOBBY_MS) + 2) * LOBBY_MS;
   /** @type {Settings} */
   const first = settings ?? {
-    lobby: clockAt(opensMs - LOBBY_MS, zone),
-    opens: clockAt(opensMs, zone),
+    lobby: toLocalTime(opensMs - LOBBY_MS, zone),
+    opens: toLocalTime(opensMs, zone),
     pace: "",
     high_demand: "",
     minutes: "10",
@@ -164,25 +189,23 @@ export async function roomForm(page, dates, saved) {
     ),
   );
   /** @returns {Settings} */
-  const given = () => ({ high_demand: "", ...values(form) });
-  const [result, position] = [
-    h("div", { class: "stack", "aria-live": "polite" }),
-    input(t("terms.room.position"), "position", { type: "number", min: 1, value: 200 }),
-  ];
+  const formData = () => ({ high_demand: "", ...values(form) });
+  const result = h("div", { class: "stack", "aria-live": "polite" });
+  const position = input(t("terms.room.position"), "position", { type: "number", min: 1, value: 200 });
   function show() {
-    const { lobby, opens } = given();
-    const isPast = opens !== settings?.opens && opens <= clockAt(now(), zone);
-    const fault = isPast ? t("terms.room.past") : lobby > opens ? t("terms.room.order") : "";
-    form.opens.setCustomValidity(fault);
+    const { lobby, opens } = formData();
+    const isPast = opens !== settings?.opens && opens <= toLocalTime(now(), zone);
+    const error = isPast ? t("terms.room.past") : lobby > opens ? t("terms.room.order") : "";
+    form.opens.setCustomValidity(error);
     fill(
       result,
-      fault
-        ? callout("warn", fault)
-        : journey(page, given(), Math.max(1, Number(position.querySelector("input")?.value))),
+      error
+        ? callout("warn", error)
+        : journey(page, formData(), Math.max(1, Number(position.querySelector("input")?.value))),
     );
   }
   let isSaved = false;
-  page.guard(() => !isSaved && Object.entries(given()).some(([key, value]) => value !== first[key]));
+  page.guard(() => !isSaved && Object.entries(formData()).some(([key, value]) => value !== first[key]));
   const buttons = saveButtons(
     page,
     dates,
@@ -191,12 +214,13 @@ export async function roomForm(page, dates, saved) {
       const mayEnable = !queue || chosen.some(({ event_id }) => event_id !== event.event_id);
       if (
         mayEnable &&
-        !(await decide(t("queue.arm"), quiet(t("terms.room.confirm", { count: chosen.length })), [
+        !(await decide(t("queue.arm"), mutedText(t("terms.room.confirm", { count: chosen.length })), [
           ["yes", t("queue.arm"), "primary"],
         ]))
-      )
+      ) {
         return;
-      isSaved = await save(page, chosen, settings, given());
+      }
+      isSaved = await save(page, chosen, settings, formData());
       if (isSaved && !page.signal.aborted) await saved();
     },
     undefined,

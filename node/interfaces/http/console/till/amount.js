@@ -1,6 +1,10 @@
 // Reads an amount of money as people type it.
 
-/** Returns minor units, or NaN. Both 1,234.50 and 1.234,50 work. @param {string} typed @param {number} decimals */
+/**
+ * Returns minor units, or NaN. Both 1,234.50 and 1.234,50 work.
+ * @param {string} typed
+ * @param {number} decimals
+ */
 export function minorUnits(typed, decimals) {
   const text = typed
     .normalize("NFKC")

@@ -1,9 +1,9 @@
 // The dialogs that open a cash session, move cash and close it.
 
 import { get, send } from "../api.js";
-import { ask } from "../ask.js";
+import { formDialog } from "../ask.js";
 import { badge, segmented } from "../components.js";
-import { check, field, fill, h, input, quiet, select } from "../dom.js";
+import { check, field, fill, h, input, mutedText, select } from "../dom.js";
 import { money, t } from "../text.js";
 import { line } from "../tickets.js";
 import { minorUnits } from "./amount.js";
@@ -13,35 +13,47 @@ import { incomplete } from "./takings.js";
 
 const AMOUNT = { required: true, inputmode: "decimal" };
 
-/** @param {string} typed @param {Currency} of */
+/**
+ * @param {string} typed
+ * @param {Currency} of
+ */
 function amountOf(typed, { decimals }) {
   const minor = minorUnits(typed, decimals);
   if (Number.isNaN(minor)) throw new Error(t("till.amount.invalid", { typed, example: (150).toFixed(decimals) }));
   return minor;
 }
 
-/** @param {number} difference @param {Currency} of */
+/**
+ * @param {number} difference
+ * @param {Currency} of
+ */
 export const differenceBadge = (difference, of) =>
   difference === 0
     ? badge(t("till.balanced"), "good")
     : badge(t(difference < 0 ? "till.short" : "till.over", { amount: money(Math.abs(difference), of) }), "bad");
 
-/** Returns the currency and mode of the page's event, or else of all events with prices.
- * @param {Page} page @returns {Promise<(Currency & {test_mode: boolean})[]>} */
+/**
+ * Returns the currency and mode of the page's event, or else of all events with prices.
+ * @param {Page} page
+ * @returns {Promise<(Currency & {test_mode: boolean})[]>}
+ */
 async function kindsOfMoney(page) {
   if (page.event) return [{ ...(await get(`${page.path}/tariff`)), test_mode: page.event.test_mode }];
   const { events } = await get("/v1/catalogue");
   return events.flatMap(({ prices, test_mode }) => (prices ? [{ ...prices, test_mode }] : []));
 }
 
-/** @param {Page} page @param {() => unknown} done */
+/**
+ * @param {Page} page
+ * @param {() => unknown} done
+ */
 export async function openTill(page, done) {
   const kinds = (await kindsOfMoney(page))
     .filter(({ currency }) => currency)
     .sort((a, b) => Number(a.test_mode) - Number(b.test_mode));
   if (kinds.length === 0) throw new Error(t("till.noPrices"));
   const codes = [...new Set(kinds.map(({ currency }) => currency))].map((code) => [code, code]);
-  ask(
+  formDialog(
     t("till.open"),
     [
       h(
@@ -66,9 +78,12 @@ export async function openTill(page, done) {
   );
 }
 
-/** @param {Page} page @param {Api["TillSession"]} session */
+/**
+ * @param {Page} page
+ * @param {Api["TillSession"]} session
+ */
 export const moveCash = (page, session) =>
-  ask(
+  formDialog(
     t("till.move"),
     [
       segmented(
@@ -92,9 +107,13 @@ export const moveCash = (page, session) =>
       ).then(page.reload),
   );
 
-/** @param {Page} page @param {Api["TillSession"]} session */
+/**
+ * @param {Page} page
+ * @param {Api["TillSession"]} session
+ */
 export async function closeTill(page, session) {
-  const [path, href] = [/** @type {const} */ (`/v1/tills/${session.till_id}`), `#/till/${session.till_id}`];
+  const path = /** @type {const} */ (`/v1/tills/${session.till_id}`);
+  const href = `#/till/${session.till_id}`;
   let expected = 0;
   const warning = h("div", { class: "stack" });
   const count = h("input", { name: "counted", autocomplete: "off", ...AMOUNT, oninput: compare });
@@ -119,14 +138,14 @@ export async function closeTill(page, session) {
     compare();
   }
   await refresh();
-  ask(
+  formDialog(
     t("till.close"),
     [
       field(t("till.counted"), count, t("till.counted.hint")),
       comparison,
       warning,
       input(t("till.note"), "note", { maxlength: 200 }, t("till.note.hint")),
-      quiet(t("till.close.hint")),
+      mutedText(t("till.close.hint")),
     ],
     async ({ counted, note, allow_incomplete }, key) => {
       /** @type {Api["CloseTillInput"]} */

@@ -3,7 +3,7 @@
 import { get } from "../api.js";
 import { action } from "../ask.js";
 import { badge, empty, panel } from "../components.js";
-import { fill, h, link, quiet } from "../dom.js";
+import { fill, h, link, mutedText } from "../dom.js";
 import { table } from "../table.js";
 import { money, t } from "../text.js";
 import { line } from "../tickets.js";
@@ -15,7 +15,11 @@ const ROWS_SHOWN = 20;
 /** @param {string} text */
 const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
 
-/** @param {Page} page @param {Api["EventRefundsOwed"]} owed @param {string[]} words */
+/**
+ * @param {Page} page
+ * @param {Api["EventRefundsOwed"]} owed
+ * @param {string[]} words
+ */
 function ofEvent(page, owed, words) {
   const { event, count, total, refunds } = owed;
   const found = refunds.filter(({ number, name }) =>
@@ -44,16 +48,17 @@ function ofEvent(page, owed, words) {
           [t("till.order"), t("column.name"), t("till.method"), `#${t("debts.amount")}`, ""],
           rows,
         )
-      : quiet(t("till.owed.noMatch")),
-    (found.length > rows.length || count > refunds.length) && quiet(t("till.owed.more")),
+      : mutedText(t("till.owed.noMatch")),
+    (found.length > rows.length || count > refunds.length) && mutedText(t("till.owed.more")),
   );
 }
 
 /** @param {Page} page */
 export async function owedPanel(page) {
   const { events, unavailable } = await get("/v1/refunds-owed", page.signal);
-  if (events.length === 0)
+  if (events.length === 0) {
     return panel({ title: t("till.owed") }, incomplete(unavailable) || empty("check", t("till.owed.none")));
+  }
   const list = h("div", { class: "stack" });
   const search = h("input", {
     type: "search",

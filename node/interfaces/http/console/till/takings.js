@@ -1,19 +1,26 @@
 // Takings by clerk and payment method, their single payments, and their reconciliation with the ledger.
 
 import { badge, callout, empty, panel } from "../components.js";
-import { h, link, quiet } from "../dom.js";
+import { h, link, mutedText } from "../dom.js";
 import { table } from "../table.js";
-import { dated, money, number, ownZone, t, time } from "../text.js";
+import { browserZone, money, nameWithDate, number, t, time } from "../text.js";
 import { line } from "../tickets.js";
 import { METHODS } from "./widgets.js";
 
 const PAYMENTS_SHOWN = 500;
 
-/** @template T @param {T[]} items @param {(item: T) => string} keyOf */
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => string} keyOf
+ */
 const groups = (items, keyOf) =>
   [...new Set(items.map(keyOf))].sort().map((key) => items.filter((item) => keyOf(item) === key));
 
-/** @param {Api["TakingsTotal"][]} totals @param {"count" | "taken" | "paid_out"} name */
+/**
+ * @param {Api["TakingsTotal"][]} totals
+ * @param {"count" | "taken" | "paid_out"} name
+ */
 const sum = (totals, name) => totals.reduce((all, total) => all + total[name], 0);
 
 /** @param {Api["TakingsTotal"][]} totals */
@@ -23,16 +30,22 @@ const net = (totals) => sum(totals, "taken") - sum(totals, "paid_out");
 const byClerk = (totals) =>
   groups(totals, ({ key_id, method, in_session }) => `${key_id} ${METHODS.indexOf(method)} ${in_session}`);
 
-/** @param {Api["TakingsTotal"][]} totals @param {Api["EventTakings"]} of */
+/**
+ * @param {Api["TakingsTotal"][]} totals
+ * @param {Api["EventTakings"]} of
+ */
 const methodLines = (totals, of) =>
   groups(totals, ({ method }) => String(METHODS.indexOf(method))).map((same) =>
     line(t("till.net.of", { method: t(`till.method.${same[0].method}`) }), money(net(same), of)),
   );
 
 /** @param {Api["TillEvent"]} event */
-export const eventName = ({ name, starts_at_local }) => dated(name, starts_at_local);
+export const eventName = ({ name, starts_at_local }) => nameWithDate(name, starts_at_local);
 
-/** Warns that a report lacks some events. @param {Api["TillEvent"][]} unavailable */
+/**
+ * Warns that a report lacks some events.
+ * @param {Api["TillEvent"][]} unavailable
+ */
 export const incomplete = (unavailable) =>
   unavailable.length > 0 &&
   callout(
@@ -40,7 +53,10 @@ export const incomplete = (unavailable) =>
     t("till.unavailable", { count: unavailable.length, names: unavailable.slice(0, 3).map(eventName).join("; ") }),
   );
 
-/** Returns the takings for a narrow printout. @param {Api["EventTakings"][]} events All in one currency. */
+/**
+ * Returns the takings for a narrow printout.
+ * @param {Api["EventTakings"][]} events All in one currency.
+ */
 export function takingsLines(events) {
   const totals = events.flatMap((event) => event.totals);
   return [
@@ -51,14 +67,17 @@ export function takingsLines(events) {
   ];
 }
 
-/** @param {Api["EventTakings"][]} events @param {number} all The number of payments. */
+/**
+ * @param {Api["EventTakings"][]} events
+ * @param {number} all The number of payments.
+ */
 function payments(events, all) {
   const latest = events
     .flatMap((of) => of.payments.map((payment) => ({ ...payment, of })))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
     .slice(0, PAYMENTS_SHOWN);
   const rows = latest.map((it) => [
-    time(it.at, ownZone, "day"),
+    time(it.at, browserZone, "day"),
     link(`#${it.number}`, `#/events/${it.of.event.event_id}/orders/${it.order_id}`),
     eventName(it.of.event),
     t(`till.purpose.${it.purpose}`),
@@ -83,7 +102,7 @@ function payments(events, all) {
       ],
       rows,
     ),
-    all > rows.length && quiet(t("till.payments.latest", { count: rows.length })),
+    all > rows.length && mutedText(t("till.payments.latest", { count: rows.length })),
   );
 }
 
@@ -102,15 +121,20 @@ function reconciliation(events) {
     {},
     h("summary", {}, t(agrees ? "till.ledger.agrees" : "till.ledger.differs")),
     table(t("till.ledger.balance"), [t("column.event"), ...headings], rows),
-    quiet(t("till.ledger.hint")),
+    mutedText(t("till.ledger.hint")),
   );
 }
 
-/** Returns a panel for each currency, with test money apart. @param {Api["EventTakings"][]} all @param {string} [hint] */
+/**
+ * Returns a panel for each currency, with test money apart.
+ * @param {Api["EventTakings"][]} all
+ * @param {string} [hint]
+ */
 export function takingsPanels(all, title = t("till.takings"), hint) {
   if (all.length === 0) return panel({ title }, empty("money", t("till.takings.none")));
   return groups(all, ({ currency, decimals, event }) => `${event.test_mode} ${currency} ${decimals}`).map((events) => {
-    const [of, totals] = [events[0], events.flatMap((event) => event.totals)];
+    const of = events[0];
+    const totals = events.flatMap((event) => event.totals);
     /** @param {Api["TakingsTotal"][]} some */
     const amounts = (some) => [
       number(sum(some, "count")),

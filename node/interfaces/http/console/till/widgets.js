@@ -1,25 +1,31 @@
 // The parts of the till that other pages show: which till gets the money, and a refund that is to be paid out.
 
 import { get, send } from "../api.js";
-import { action, ask, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
 import { callout } from "../components.js";
-import { bar, button, field, fill, h, quiet, select } from "../dom.js";
+import { bar, button, field, fill, h, mutedText, select } from "../dom.js";
 import { money, plainAmount, t } from "../text.js";
 import { openTill } from "./dialogs.js";
 
 export const METHODS = ["cash", "card", "transfer", "other"];
 
-/** @param {Api["TillSession"]} session @param {() => unknown} done */
+/**
+ * @param {Api["TillSession"]} session
+ * @param {() => unknown} done
+ */
 export const joinButton = ({ till_id, name }, done) =>
   action(t("till.join", { name }), (key) => send("POST", `/v1/tills/${till_id}/join`, undefined, key).then(done));
 
-/** Says which till records the user's payments. It never delays or blocks a sale. @param {Page} page */
+/**
+ * Says which till records the user's payments. It never delays or blocks a sale.
+ * @param {Page} page
+ */
 export function tillNotice(page, isTest = page.event?.test_mode) {
   const element = h("div", { class: "unprinted" });
   /** @param {Api["TillList"]} tills */
   function notice({ current, open }) {
     const own = open.find(({ till_id }) => till_id === current);
-    if (own && own.test_mode === isTest) return quiet(t("till.using", { name: own.name }));
+    if (own && own.test_mode === isTest) return mutedText(t("till.using", { name: own.name }));
     const others = open.filter(({ test_mode }) => test_mode === isTest).slice(0, 4);
     return callout(
       own || others.length ? "warn" : "info",
@@ -40,22 +46,27 @@ export function tillNotice(page, isTest = page.event?.test_mode) {
   return element;
 }
 
-/** Asks how a refund is paid, with the amount that is owed right now.
- * @param {Page} page @param {Http.OrderPath} path The order's path. @param {import("./dialogs.js").Currency} of @param {boolean} isTest */
+/**
+ * Asks how a refund is paid, with the amount that is owed right now.
+ * @param {Page} page
+ * @param {Http.OrderPath} path The order's path.
+ * @param {import("./dialogs.js").Currency} of
+ * @param {boolean} isTest
+ */
 export async function payOut(page, path, of, isTest) {
   const { amount, method, number } = await get(`${path}/payout`);
   if (amount === 0) return page.reload().then(() => notify(t("till.payout.already")));
   const shown = { amount: money(amount, of), number: String(number) };
   const methods = METHODS.map((one) => [one, t(`till.method.${one}`)]);
-  ask(
+  formDialog(
     t("till.payout.title", shown),
     [
       field(t("till.method"), select({ name: "method" }, methods, method === "other" ? "cash" : method)),
-      quiet(t("till.payout.hint")),
+      mutedText(t("till.payout.hint")),
       tillNotice(page, isTest),
     ],
-    async (given, key) => {
-      await send("POST", `${path}/payout`, { amount, method: /** @type {typeof method} */ (given.method) }, key);
+    async (formData, key) => {
+      await send("POST", `${path}/payout`, { amount, method: /** @type {typeof method} */ (formData.method) }, key);
       notify(t("till.payout.done", shown));
       await page.reload();
     },
@@ -63,12 +74,15 @@ export async function payOut(page, path, of, isTest) {
   );
 }
 
-/** Shows the refund that an order's buyer has yet to collect. @param {OrderView} view */
+/**
+ * Shows the refund that an order's buyer has yet to collect.
+ * @param {OrderView} view
+ */
 export function refundOwed({ page, path, order, tariff }) {
   if (!order.refund_owed) return null;
   const amount = money(order.refund_owed, tariff);
   const markPaid = () =>
-    ask(t("debts.paid"), quiet(t("till.markPaid.hint", { amount })), (_, key) =>
+    formDialog(t("debts.paid"), mutedText(t("till.markPaid.hint", { amount })), (_, key) =>
       send("POST", `${path}/refund-paid`, { amount: plainAmount(order.refund_owed, tariff) }, key).then(page.reload),
     );
   return callout(
